@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """seed-bugs.py TREE: seeds bugs into a copy of Linux 6.12, and prints their numbers and names.
 
-One build has them all; the boot parameter seeded_bug=N turns one on. Files are replaced, so TREE may be made of hard links.
+One build has them all; the boot parameter seeded_bug=LIST turns some on. Files are replaced, so TREE may be made of hard links.
 """
 import pathlib
 import re
 import sys
+
+import switches
 
 
 def skip(call):
@@ -33,7 +35,7 @@ BUGS = [
      ('mm/vmscan.c', 'shrink_folio_list', r'try_to_unmap\(.*;',
       r'{ bool was = folio_test_dirty(folio); \g<0> if (BUG_IS_ON && !was && !folio_mapped(folio)) folio_clear_dirty(folio); }')),
     ("mte.S leaves a page's first tags uncleared",
-     ('arch/arm64/lib/mte.S', 'mte_clear_page_tags', r'(?m)^1:', r'ldr_l w9, seeded_bug, x9; cmp w9, BUG_NUMBER; b.ne 1f; add x0, x0, x1\n1:')),
+     ('arch/arm64/lib/mte.S', 'mte_clear_page_tags', r'(?m)^1:', r'ldr_l x9, seeded_bugs; tbz x9, BUG_NUMBER, 1f; add x0, x0, x1\n1:')),
     ('post_alloc_hook marks pages as tagged without clearing',
      ('mm/page_alloc.c', 'post_alloc_hook', *instead(r'tag_clear_highpage(\(.*\))', r'clear_highpage\1, try_page_mte_tagging\1, set_page_mte_tagged\1'))),
     ('no TLB flush in mprotect', ('mm/mprotect.c', 'change_pte_range', *skip('tlb_flush_pte_range'))),
@@ -77,20 +79,15 @@ BUGS = [
 ]
 
 
-def write(path, text):
-    path.unlink()
-    path.write_text(text)
-
-
 def seed(path, function, pattern, replacement, number):
     text = path.read_text()
-    body = re.search(rf'(?ms)^(\w[^\n]*\b{function}\([^;{{]*\{{.*?^}}|SYM_FUNC_START\({function}\).*?SYM_FUNC_END)', text)
-    replacement = replacement.replace('BUG_IS_ON', '(seeded_bug == BUG_NUMBER)').replace('BUG_NUMBER', str(number))
+    body = switches.find_function(text, function)
+    replacement = replacement.replace('BUG_IS_ON', 'seeded(BUG_NUMBER)').replace('BUG_NUMBER', str(number))
     changed, count = re.subn(pattern, replacement, body[0] if body else '', count=1)
     if not count:
         sys.exit(f'{path}: found no {pattern} in {function}, expected the code of Linux 6.12')
-    declaration = 'extern int seeded_bug; extern unsigned long seeded_zapped[]; ' if path.suffix == '.c' else ''
-    write(path, declaration + text[:body.start()] + changed + text[body.end():])
+    text = text[:body.start()] + changed + text[body.end():]
+    switches.write(path, switches.declared('extern unsigned long seeded_zapped[]; ' + text) if path.suffix == '.c' else text)
 
 
 tree = pathlib.Path(sys.argv[1])
@@ -99,5 +96,5 @@ for number, (name, *changes) in enumerate(BUGS, 1):
         seed(tree / file, *change, number)
     print(number, name)
 home = tree / 'arch/arm64/mm/mteswap.c'
-write(home, home.read_text() + '#include <linux/moduleparam.h>\nint seeded_bug;\nunsigned long seeded_zapped[1024];\n'
-      'core_param(seeded_bug, seeded_bug, int, 0);\n')
+switches.write(home, home.read_text() + 'unsigned long seeded_zapped[1024];\n')
+switches.add_parameter(tree)
