@@ -33,7 +33,8 @@ def write(path, text):
 
 def declared(text):
     """The text of a C file, in which seeded(N) can now be called."""
-    return text if DECLARATION in text else DECLARATION + text
+    separator = '\n#line 1\n' if text.startswith('#') else ''  # A directive has to start its line.
+    return text if DECLARATION in text else DECLARATION + separator + text
 
 
 def add_parameter(tree):
