@@ -86,6 +86,8 @@ final class LinuxRun {
             }
             throw e;
         }
+        int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
+        heading.line("build", compiled == 0 ? "nothing compiled" : compiled + (compiled == 1 ? " file" : " files") + " compiled");
         Path config = request.config();
         heading.line(
                 "config",

@@ -79,7 +79,7 @@ public final class KernelBuilder {
             String release = release(version);
             checkHost();
             Workspace workspace = new Workspace(
-                    cache.workspaces().resolve(release + "-" + Digest.of(config.user() + " " + config.debug())));
+                    cache.workspaces().resolve(release + "-" + Digest.of(config.user() + " " + config.debug(), Make.recipe())));
             progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedFiles());
             progress.phase("reading the tree");
             Job job = job(series, version, release);
@@ -193,8 +193,7 @@ public final class KernelBuilder {
                 job.added().toString(),
                 job.strict().toString(),
                 Directories.name(workspace.directory()),
-                Make.recipe(),
-                toolVersion("gcc"),
+toolVersion("gcc"),
                 toolVersion("ld"));
     }
 

@@ -26,6 +26,7 @@ record Make(Workspace workspace, String crossPrefix, Set<String> strict, BuildPr
             // Coverage needs line tables with statement marks.
             "KCFLAGS=-g1 -gstatement-frontiers -pipe -DPAGETWIN_FLAGS_END",
             "KAFLAGS=-g",
+            "HOSTCFLAGS=-O1 -pipe",
             "KBUILD_BUILD_TIMESTAMP=2026-01-01",
             "KBUILD_BUILD_USER=pagetwin",
             "KBUILD_BUILD_HOST=pagetwin",

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.build;
 
+import java.util.regex.Pattern;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.pagetwin.checker.host.Directories;
@@ -39,6 +40,10 @@ final class Snapshot {
             "x509.genkey",
             "signing_key.pem",
             "dtbs-list");
+
+    /** A third of a tree's files, which no arm64 Image is made from. Kconfig files and tables there are still read. */
+    private static final Pattern UNUSED = Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
+            + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
 
     private final Path tree;
     private final Overlay overlay;
@@ -133,7 +138,7 @@ final class Snapshot {
         Map<String, String> stamps = new LinkedHashMap<>();
         String[] fields = listing.split("\0");
         for (int i = 0; i + 1 < fields.length; i += 2) {
-            stamps.put(fields[i + 1], fields[i]);
+            if (!UNUSED.matcher(fields[i + 1]).matches()) { stamps.put(fields[i + 1], fields[i]); }
         }
         Map<String, String> known = StateFiles.readMap(index.resolve("stamps"));
         Map<String, String> current = new HashMap<>();

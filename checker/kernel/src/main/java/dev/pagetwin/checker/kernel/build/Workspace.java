@@ -59,10 +59,15 @@ record Workspace(Path directory) {
                 Directories.delete(inside(path));
             }
         }
+        Set<Path> directories = new HashSet<>();
         for (String path : differing) {
             progress.checkStop();
             if (wanted.containsKey(path)) {
-                write(inside(path), snapshot.read(path));
+                Path file = source().resolve(path).normalize();
+                if (directories.add(Directories.parent(file))) {
+                    Files.createDirectories(Directories.parent(inside(path)));
+                }
+                write(file, snapshot.read(path));
             }
         }
         StateFiles.writeMap(manifest, wanted);
@@ -78,9 +83,6 @@ record Workspace(Path directory) {
     }
 
     private static void write(Path file, Overlay.Entry entry) throws IOException {
-        if (!Files.isDirectory(Directories.parent(file))) {
-            Files.createDirectories(Directories.parent(file));
-        }
         // A dangling link may still be here.
         Files.deleteIfExists(file);
         if (entry.kind() == Overlay.Kind.SYMLINK) {

@@ -15,3 +15,37 @@
 #include <linux/blkdev.h>
 #include <linux/syscalls.h>
 #include <linux/security.h>
+#include <linux/cpu.h>
+#include <linux/ctype.h>
+#include <linux/debugfs.h>
+#include <linux/delay.h>
+#include <linux/proc_fs.h>
+#include <linux/vmalloc.h>
+
+/* By directory, because a change to a precompiled header rebuilds all of its users. */
+#if defined(PAGETWIN_GROUP_mm)
+#include <linux/backing-dev.h>
+#include <linux/hugetlb.h>
+#include <linux/memblock.h>
+#include <linux/mempolicy.h>
+#include <linux/mm_inline.h>
+#include <linux/mman.h>
+#include <linux/rmap.h>
+#include <linux/shmem_fs.h>
+#include <linux/swapops.h>
+#elif defined(PAGETWIN_GROUP_drivers)
+#include <linux/acpi.h>
+#include <linux/dma-mapping.h>
+#include <linux/irq.h>
+#include <linux/of.h>
+#include <linux/platform_device.h>
+#elif defined(PAGETWIN_GROUP_fs)
+#include <linux/backing-dev.h>
+#include <linux/blk-mq.h>
+#include <linux/fs_context.h>
+#include <linux/fsnotify.h>
+#include <linux/namei.h>
+#elif defined(PAGETWIN_GROUP_io_uring)
+#include <linux/io_uring_types.h>
+#include <linux/skbuff.h>
+#endif

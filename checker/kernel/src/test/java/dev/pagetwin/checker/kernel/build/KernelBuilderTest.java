@@ -68,7 +68,7 @@ class KernelBuilderTest {
         write("Makefile", MAKEFILE + "HOLD = " + directory.resolve("hold") + "\n");
         write("mm/Kconfig", "config NEEDED\n\tbool \"needed\"\n");
         for (String line :
-                Resource.text(Make.class, "common-headers.h").lines().skip(1).toList()) {
+                Resource.text(Make.class, "common-headers.h").lines().filter(text -> text.startsWith("#include")).toList()) {
             write("include/" + line.replaceAll(".*<|>", ""), "");
         }
         write("include/linux/mm.h", header(1));
