@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.options;
 
 import dev.pagetwin.checker.kernel.fetch.Mirror;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** Where Debian's packages are fetched from. */
@@ -8,9 +9,9 @@ public final class MirrorChoice {
     @Option(
             names = "--mirror",
             paramLabel = "URL",
-            defaultValue = Mirror.DEBIAN,
-            description = "Where to fetch from; security updates are at URL-security. Default: ${DEFAULT-VALUE}.")
-    private String mirror = Mirror.DEBIAN;
+            description =
+                    "Where to fetch from; security updates are at URL-security. Default: the Debian mirror in apt's sources.")
+    private @Nullable String mirror;
 
     @Option(names = "--allow-expired", description = "Accept package lists that are correctly signed but expired.")
     private boolean expired;

@@ -92,8 +92,8 @@ final class Apt {
         Subprocess.Result said = apt("apt-get", "-q", "update", "--error-on=any");
         if (!said.well()) {
             String hint = said.complaint().contains("is expired") ? "; use --allow-expired to accept it" : "";
-            throw new SetupException(
-                    suite.word() + " at " + mirror.url() + ": cannot be fetched, " + said.complaint() + hint);
+            throw new SetupException(suite.word() + " at "
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.complaint() + hint);
         }
         updated = true;
     }
@@ -111,7 +111,9 @@ final class Apt {
                 Files.createDirectories(directory.resolve(one));
             }
             Files.write(directory.resolve("status"), new byte[0]);
-            Files.write(directory.resolve("etc/sources.list"), suite.lines(mirror, architecture));
+            Files.write(
+                    directory.resolve("etc/sources.list"),
+                    suite.lines(mirror.sites(directory), mirror.keyring(), architecture));
             Files.write(directory.resolve("apt.conf"), settings());
         } catch (IOException e) {
             throw Directories.failed(directory, e);
@@ -265,7 +267,8 @@ final class Apt {
                 .filter(file -> Directories.name(file).endsWith(".deb"))
                 .toList();
         if (!said.well() || packages.size() < wanted.size()) {
-            throw new SetupException(suite.word() + " at " + mirror.url() + ": cannot be fetched, " + said.complaint());
+            throw new SetupException(suite.word() + " at "
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.complaint());
         }
         return packages;
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import java.nio.file.Path;
 import java.util.List;
 
 /** A Debian suite and its security suite, as named in sources.list. */
@@ -23,11 +24,9 @@ enum Suite {
     }
 
     /** Lines of sources.list for one architecture. */
-    List<String> lines(Mirror mirror, String architecture) {
-        String head = "deb [arch=" + architecture + " signed-by=" + mirror.keyring() + "] ";
-        String own = head + mirror.url() + " " + word + " main";
-        return security.isEmpty()
-                ? List.of(own)
-                : List.of(own, head + mirror.url() + "-security " + security + " main");
+    List<String> lines(Mirror.Sites sites, Path keyring, String architecture) {
+        String head = "deb [arch=" + architecture + " signed-by=" + keyring + "] ";
+        String own = head + sites.main() + " " + word + " main";
+        return security.isEmpty() ? List.of(own) : List.of(own, head + sites.security() + " " + security + " main");
     }
 }

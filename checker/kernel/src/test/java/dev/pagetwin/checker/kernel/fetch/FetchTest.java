@@ -47,13 +47,28 @@ class FetchTest {
     }
 
     @Test
+    void theDefaultMirrorIsDebiansAmongTheHostsSources() {
+        String vendor = "stable main http://vendor/apt\n";
+        assertThat(
+                        Mirror.sitesIn(
+                                vendor
+                                        + "trixie main http://vendor/debian\ntrixie-updates main http://m/d\ntrixie-security main http://s/d"))
+                .isEqualTo(new Mirror.Sites("http://m/d", "http://s/d"));
+        assertThat(Mirror.sitesIn(vendor + "unstable main http://m/debian"))
+                .isEqualTo(new Mirror.Sites("http://m/debian", "http://m/debian-security"));
+        assertThatThrownBy(() -> Mirror.sitesIn(vendor + "noble-updates main http://m/ubuntu"))
+                .hasMessageContaining("--mirror");
+    }
+
+    @Test
     void everySourceIsSignedByTheKeysOfTheMirror() {
         Mirror mirror = new Mirror("http://m/debian/", Path.of("/k.gpg"), false);
-        assertThat(Suite.BOOKWORM.lines(mirror, "arm64"))
+        Mirror.Sites sites = mirror.sites(Path.of("unused"));
+        assertThat(Suite.BOOKWORM.lines(sites, mirror.keyring(), "arm64"))
                 .containsExactly(
                         "deb [arch=arm64 signed-by=/k.gpg] http://m/debian bookworm main",
                         "deb [arch=arm64 signed-by=/k.gpg] http://m/debian-security bookworm-security main");
-        assertThat(Suite.SID.lines(mirror, "amd64")).hasSize(1);
+        assertThat(Suite.SID.lines(sites, mirror.keyring(), "amd64")).hasSize(1);
     }
 
     @Test
