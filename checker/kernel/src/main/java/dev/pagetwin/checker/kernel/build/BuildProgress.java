@@ -7,14 +7,14 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Reports a build's progress with an estimate of the time left, and ends the build on request. */
 final class BuildProgress {
-    /** About the number of objects of the default config, and the time for one. */
-    static final int TYPICAL_FILES = 750;
+    /** The work for the default config, in the unit of {@link #work}. */
+    static final int TYPICAL_WORK = 950;
 
-    private static final double TYPICAL_SECONDS = 0.4;
-    /** The typical speed weighs as much in the estimate as this many measured files. */
-    private static final int PRIOR_FILES = 40;
-    /** Linking takes about as long as this many files. */
-    private static final int LINK_FILES = 25;
+    private static final double TYPICAL_SECONDS = 0.27;
+    /** The typical speed weighs as much in the estimate as this much measured work. */
+    private static final int PRIOR_WORK = 100;
+    /** The work of walking the Makefiles and linking. */
+    private static final int LINK_WORK = 30;
 
     static final int JOBS = Runtime.getRuntime().availableProcessors();
 
@@ -27,20 +27,25 @@ final class BuildProgress {
         this.stop = stop;
     }
 
-    void expect(int files) {
-        expected = files;
+    /** The time to compile a file, relative to a driver's. The slow ones come early, which would mislead a count. */
+    static int work(String path) {
+        return path.startsWith("kernel/sched/") ? 10 : path.startsWith("mm/") ? 3 : 1;
+    }
+
+    void expect(int work) {
+        expected = work;
     }
 
     void phase(String what) {
         at(what, 0, 0);
     }
 
-    void at(String what, int files, double seconds) {
+    void at(String what, int done, double seconds) {
         checkStop();
-        int all = Math.max(expected, files) + LINK_FILES;
-        double each = (seconds + PRIOR_FILES * TYPICAL_SECONDS / JOBS) / (files + PRIOR_FILES);
-        long left = (long) Math.ceil(each * (all - files));
-        progress.at(what + ", about " + (left < 100 ? left + " s" : (left + 30) / 60 + " min") + " left", files, all);
+        int all = Math.max(expected, done) + LINK_WORK;
+        double each = (seconds + PRIOR_WORK * TYPICAL_SECONDS / JOBS) / (done + PRIOR_WORK);
+        long left = (long) Math.ceil(each * (all - done));
+        progress.at(what + ", about " + (left < 100 ? left + " s" : (left + 30) / 60 + " min") + " left", done, all);
     }
 
     void checkStop() {

@@ -78,9 +78,9 @@ public final class KernelBuilder {
         try {
             String release = release(version);
             checkHost();
-            Workspace workspace = new Workspace(
-                    cache.workspaces().resolve(release + "-" + Digest.of(config.user() + " " + config.debug(), Make.recipe())));
-            progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedFiles());
+            Workspace workspace = new Workspace(cache.workspaces()
+                    .resolve(release + "-" + Digest.of(config.user() + " " + config.debug(), Make.recipe())));
+            progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedWork());
             progress.phase("reading the tree");
             Job job = job(series, version, release);
             Path kernel = cache.kernels().resolve(release + "-" + key(job, workspace));
@@ -154,9 +154,9 @@ public final class KernelBuilder {
     }
 
     /** A rough guess for the first estimate: two files for each option of a full config. */
-    private int expectedFiles() {
+    private int expectedWork() {
         return Math.max(
-                BuildProgress.TYPICAL_FILES,
+                BuildProgress.TYPICAL_WORK,
                 2 * Collections.frequency(config.user().values(), "y"));
     }
 
@@ -193,7 +193,7 @@ public final class KernelBuilder {
                 job.added().toString(),
                 job.strict().toString(),
                 Directories.name(workspace.directory()),
-toolVersion("gcc"),
+                toolVersion("gcc"),
                 toolVersion("ld"));
     }
 
@@ -209,7 +209,7 @@ toolVersion("gcc"),
         }
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.phase("copying sources");
-        progress.expect(workspace.outdated(workspace.sync(job.sources(), job.strict(), progress), expectedFiles()));
+        progress.expect(workspace.outdated(workspace.sync(job.sources(), job.strict(), progress), expectedWork()));
         Make make = new Make(workspace, crossPrefix, job.strict(), progress);
         List<String> notes =
                 new Configurator(make, job.config()).configure(job.sources().files(), job.added());

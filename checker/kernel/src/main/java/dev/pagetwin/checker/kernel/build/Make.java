@@ -37,6 +37,7 @@ record Make(Workspace workspace, String crossPrefix, Set<String> strict, BuildPr
     private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
 
     private static final Pattern COMPILED = Pattern.compile("(?m)^  (CC|AS) +\\S+\\.o$");
+    private static final Pattern WORKED = Pattern.compile("(?m)^  (?:HOST)?CC +(\\S+)$");
     private static final Pattern CHATTER =
             Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|make.*(Error \\d+|Waiting for unfinished.*)|#.*|");
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
@@ -62,7 +63,10 @@ record Make(Workspace workspace, String crossPrefix, Set<String> strict, BuildPr
                 List.of("Image"),
                 log -> progress.at(
                         log.contains(" vmlinux.a\n") ? "linking" : "compiling",
-                        compiled(log),
+                        WORKED.matcher(log)
+                                .results()
+                                .mapToInt(line -> BuildProgress.work(String.valueOf(line.group(1))))
+                                .sum(),
                         (System.nanoTime() - start) / 1e9)));
     }
 

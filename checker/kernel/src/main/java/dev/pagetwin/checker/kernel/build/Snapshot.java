@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.build;
 
-import java.util.regex.Pattern;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.pagetwin.checker.host.Directories;
@@ -21,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -42,8 +42,9 @@ final class Snapshot {
             "dtbs-list");
 
     /** A third of a tree's files, which no arm64 Image is made from. Kconfig files and tables there are still read. */
-    private static final Pattern UNUSED = Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
-            + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
+    private static final Pattern UNUSED =
+            Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
+                    + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
 
     private final Path tree;
     private final Overlay overlay;
@@ -138,7 +139,9 @@ final class Snapshot {
         Map<String, String> stamps = new LinkedHashMap<>();
         String[] fields = listing.split("\0");
         for (int i = 0; i + 1 < fields.length; i += 2) {
-            if (!UNUSED.matcher(fields[i + 1]).matches()) { stamps.put(fields[i + 1], fields[i]); }
+            if (!UNUSED.matcher(fields[i + 1]).matches()) {
+                stamps.put(fields[i + 1], fields[i]);
+            }
         }
         Map<String, String> known = StateFiles.readMap(index.resolve("stamps"));
         Map<String, String> current = new HashMap<>();

@@ -25,6 +25,9 @@ record Workspace(Path directory) {
     /** These objects reach the kernel through a link step of their own. */
     private static final Pattern LINKED_APART = Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|version-timestamp");
 
+    /** So many changed headers reach nearly every object. */
+    private static final int MANY_HEADERS = 50;
+
     Path source() {
         return directory.resolve("source");
     }
@@ -95,16 +98,31 @@ record Workspace(Path directory) {
         }
     }
 
-    /** Estimates how many files make will compile, out of about {@code all}. */
-    int outdated(Set<String> rewritten, int all) {
-        int built = (int) Directories.files(objects()).stream()
-                .filter(file -> file.toString().endsWith(".o"))
-                .count();
-        if (rewritten.stream().anyMatch(path -> path.endsWith(".h") && path.contains("include/"))) {
-            return Math.max(all, built);
+    /** Estimates the work that make has left, out of about {@code all}, from the dependencies that kbuild recorded. */
+    int outdated(Set<String> rewritten, int all) throws IOException {
+        List<String> headers = rewritten.stream()
+                .filter(path -> path.endsWith(".h"))
+                .map(path -> path.substring(path.lastIndexOf('/') + 1))
+                .toList();
+        if (headers.size() > MANY_HEADERS) {
+            return all;
         }
-        int missing = Files.exists(objects().resolve("vmlinux")) ? 0 : Math.max(0, all - built);
-        return missing + Math.min(rewritten.size(), built);
+        int built = 0;
+        int stale = 0;
+        for (Path file : Directories.files(objects())) {
+            String path = objects().relativize(file).toString();
+            if (path.endsWith(".o")) {
+                String read = headers.isEmpty()
+                        ? ""
+                        : StateFiles.read(file.resolveSibling("." + Directories.name(file) + ".cmd"));
+                built += BuildProgress.work(path);
+                if (rewritten.contains(path.replaceFirst("o$", "c"))
+                        || headers.stream().anyMatch(name -> read.contains("/" + name))) {
+                    stale += BuildProgress.work(path);
+                }
+            }
+        }
+        return stale + (Files.exists(objects().resolve("vmlinux")) ? 0 : Math.max(0, all - built));
     }
 
     /** The sources that kbuild recorded for this kernel. Objects left by other versions do not count. */

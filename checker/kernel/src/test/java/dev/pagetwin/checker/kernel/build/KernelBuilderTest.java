@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,8 +68,10 @@ class KernelBuilderTest {
         tree = directory.resolve(name);
         write("Makefile", MAKEFILE + "HOLD = " + directory.resolve("hold") + "\n");
         write("mm/Kconfig", "config NEEDED\n\tbool \"needed\"\n");
-        for (String line :
-                Resource.text(Make.class, "common-headers.h").lines().filter(text -> text.startsWith("#include")).toList()) {
+        for (String line : Resource.text(Make.class, "common-headers.h")
+                .lines()
+                .filter(text -> text.startsWith("#include"))
+                .toList()) {
             write("include/" + line.replaceAll(".*<|>", ""), "");
         }
         write("include/linux/mm.h", header(1));
@@ -117,6 +120,16 @@ class KernelBuilderTest {
     private void assertRefused(Series series, String expected) {
         String message = assertThrows(BadInput.class, () -> build(series)).getMessage();
         assertTrue(message.contains(expected), message);
+    }
+
+    @Test
+    void theEstimateCountsOnlyTheUsersOfAChangedFile() throws IOException {
+        write("mm/own.h", "");
+        write("mm/a.c", "#include \"own.h\"\n");
+        write("mm/b.c", "#include \"own.h\"\n");
+        Workspace workspace = new Workspace(Path.of(build(NONE).sourceRoot()).getParent());
+        assertEquals(3 * BuildProgress.work("mm/a.o"), workspace.outdated(Set.of("mm/own.h", "mm/c.c"), 1000));
+        assertEquals(0, workspace.outdated(Set.of("include/linux/unused.h", "mm/unbuilt.c"), 1000));
     }
 
     @Test
