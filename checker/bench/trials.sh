@@ -103,6 +103,7 @@ def series(size):
 
 
 LATE_RESTORE = edit('mm/memory.c', 'do_swap_page', r'(?s)(\tarch_swap_restore[^;]*;\n)(.*?folio_free_swap\(\w+\);\n)', r'\2\1')
+REMARK = first(MTESWAP, 'mte_save_tags', '/* A remark. */')
 BY_A_PROGRAM = r'written to \S+\.cex'
 
 # The expected exit code, a pattern that the output must have, the form of the input, and the patches.
@@ -132,6 +133,9 @@ CASES = {
     'comment': Case(0, 'no code changed', 'mbox', [first(MTESWAP, 'mte_save_tags', f'/* Remark {n}. */') for n in range(3)]),
     'driver': Case(3, 'not built', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
     'unreached': Case(3, 'never ran', 'diff', [first('kernel/sys.c', 'getpriority', 'cpu_relax();')]),
+    'boot': Case(1, 'First failing patch: 1/2', 'mbox', [first('mm/ksm.c', 'ksm_init', 'BUG_ON(PAGE_SIZE);'), REMARK]),
+    'lost-feature': Case(1, 'only without the patch.*First failing patch: 2/2', 'mbox', [
+        REMARK, edit('mm/ksm.c', 'ksm_init', r'sysfs_create_group\(.*\)', r'jiffies ? 0 : \g<0>')]),
     'series': Case(0, 'ARM64_MTE_PACK.*lines ran', 'directory', series('MTE_PAGE_TAG_STORAGE')),
     'series-bug': Case(1, 'First failing patch: 2/3', 'mbox', series('MTE_PAGE_TAG_STORAGE / 2')),
 }
@@ -180,7 +184,7 @@ def trial(tree, name, case, directory):
     if case.command == 'replay':
         command += [root / 'counterexamples']
     else:
-        command += ['--out', directory] + (['--fail-fast'] if case.code == 1 else [])
+        command += ['--out', directory, '--sarif', directory / 'sarif'] + (['--fail-fast'] if case.code == 1 else [])
     start = cpu_seconds()
     with open(directory / 'output', 'wb') as log:
         code = subprocess.run(command, input=stdin, stdout=log, stderr=log, check=False).returncode

@@ -85,7 +85,7 @@ public final class PatchPage {
     private static String style(HunkCoverage.Status status) {
         return switch (status) {
             case RAN -> "ran";
-            case NOT_BUILT, NEVER_RAN -> "untested";
+            case NOT_BUILT, NEVER_RAN, FOLDED -> "untested";
             case NO_CODE -> "context";
         };
     }

@@ -244,7 +244,7 @@ final class KernelRun {
                     test = failed(input, finding, base, check);
                 } else if (base != null && !check && result.verdict() == Verdict.PASS) {
                     Finding before = replayOn(base, input).finding();
-                    if (before != null) {
+                    if (before != null && PatchVerdict.canShowFix(before)) {
                         fixed.add(before);
                     }
                 }

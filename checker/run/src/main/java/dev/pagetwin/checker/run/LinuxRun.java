@@ -87,7 +87,9 @@ final class LinuxRun {
             throw e;
         }
         int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
-        heading.line("build", compiled == 0 ? "nothing compiled" : compiled + (compiled == 1 ? " file" : " files") + " compiled");
+        heading.line(
+                "build",
+                compiled == 0 ? "nothing compiled" : compiled + (compiled == 1 ? " file" : " files") + " compiled");
         Path config = request.config();
         heading.line(
                 "config",
@@ -168,8 +170,15 @@ final class LinuxRun {
         List<KernelCex> failures = BaseFailures.of(base.build(), kernel(base.vm(), null), context);
         if (failures == null) {
             heading.line("fixed", "unknown: the search of the base did not finish");
+            return List.of();
         }
-        return failures == null ? List.of() : failures;
+        List<KernelCex> repeatable = failures.stream()
+                .filter(cex -> PatchVerdict.canShowFix(cex.finding()))
+                .toList();
+        if (repeatable.size() < failures.size()) {
+            heading.line("base", "races not checked for a fix: " + (failures.size() - repeatable.size()));
+        }
+        return repeatable;
     }
 
     private KernelTarget kernel(VmConfig vm, @Nullable Base base) {
@@ -203,7 +212,13 @@ final class LinuxRun {
         List<TestResult> found =
                 new ArrayList<>(context.baseline().apply(done.result()).tests());
         if (base != null && features != null) {
-            found.addAll(0, PatchVerdict.lostFeatures(base.kernel(), features));
+            found.addAll(
+                    0,
+                    PatchVerdict.lostFeatures(base.kernel(), features).stream()
+                            .map(lost -> blameAtBoot(lost, base))
+                            .toList());
+        } else if (base != null) {
+            found.replaceAll(test -> test.isNewFailure() ? blameAtBoot(test, base) : test);
         }
         List<TestResult> tests = new ArrayList<>();
         Set<String> explained = new HashSet<>();
@@ -225,6 +240,21 @@ final class LinuxRun {
             tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
         }
         return covered(headed(new RunResult(tests, done.result().summary())), report, "");
+    }
+
+    private TestResult blameAtBoot(TestResult failure, Base base) {
+        String patch = PatchVerdict.firstFailing(series.patches(), one -> {
+            try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
+                return PatchVerdict.atBoot(failure, base.kernel(), Capabilities.probe(runner));
+            } catch (Runner.Crash crash) {
+                return PatchVerdict.atBoot(failure, base.kernel(), null);
+            } catch (BadInput | Unsupported | GuestException e) {
+                return Verdict.SKIP;
+            }
+        });
+        return failure.withDetail((failure.detail().stripTrailing() + "\n"
+                        + String.join("\n", PatchReport.wrap("First failing patch: " + patch)))
+                .strip());
     }
 
     private RunResult unsearched(CoverageReport report, String conclusion) {

@@ -62,13 +62,15 @@ record PatchReport(Series series, LinuxKernels kernels, PatchCoverage coverage, 
     static TestResult atHunk(TestResult test, String rule, CoverageReport ran) {
         return ran.hunks().stream()
                 .max(Comparator.comparing((HunkCoverage hunk) -> hunk.status() == HunkCoverage.Status.RAN)
+                        .thenComparing(hunk -> hunk.status() == HunkCoverage.Status.FOLDED)
+                        .thenComparing(HunkCoverage::untested)
                         .thenComparing(HunkCoverage::linesRan))
                 .map(hunk ->
                         test.withLocation(new TestResult.Location(hunk.file().path(), hunk.line(), rule, List.of())))
                 .orElse(test);
     }
 
-    private static List<String> wrap(String text) {
+    static List<String> wrap(String text) {
         return Wrap.words("", Output.oneLine(text), WIDTH);
     }
 

@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.run;
 
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
+import dev.pagetwin.checker.kernel.fuzz.Finding;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Arg;
 import java.util.List;
 import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The rules that decide what a patch series is blamed for. */
 final class PatchVerdict {
@@ -20,6 +23,21 @@ final class PatchVerdict {
                         Verdict.FAIL,
                         "works only without the patch: " + entry.getValue()))
                 .toList();
+    }
+
+    /** Whether a kernel has a failure that needs no program. {@code kernel} is null if it crashed at boot. */
+    static Verdict atBoot(TestResult failure, Capabilities base, @Nullable Capabilities kernel) {
+        if (kernel == null) {
+            return failure.name().equals("boot") ? Verdict.FAIL : Verdict.SKIP;
+        }
+        return lostFeatures(base, kernel).stream().anyMatch(lost -> lost.name().equals(failure.name()))
+                ? Verdict.FAIL
+                : Verdict.PASS;
+    }
+
+    /** Any patch moves the window of a race, so a race that no longer reproduces may still be there. */
+    static boolean canShowFix(Finding finding) {
+        return !finding.program().uses(Arg.RACE) && !finding.program().uses(Arg.KILL);
     }
 
     /** A failure cannot be blamed on the patch if there is no base to compare with. */

@@ -56,6 +56,25 @@ class PatchVerdictTest {
     }
 
     @Test
+    void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
+        Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
+        TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);
+        TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
+        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.FAIL, Verdict.SKIP);
+        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.FAIL);
+    }
+
+    @Test
+    void aRaceCannotShowAFix() {
+        assertThat(PatchVerdict.canShowFix(crash())).isTrue();
+        assertThat(PatchVerdict.canShowFix(
+                        new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
+                .isFalse();
+    }
+
+    @Test
     void aBrokenBaseLeavesFailuresInconclusive() {
         assertThat(exitCode(PatchVerdict.withoutBase(found(true, false)))).isEqualTo(3);
         assertThat(exitCode(PatchVerdict.withoutBase(found(true, true)))).isZero();

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 public record CoverageReport(List<HunkCoverage> hunks) {
     private static final int COLUMNS = 78;
 
-    /** The hunks with executable code that was not built or never ran. */
+    /** The hunks with executable code that is not known to have run. */
     public List<HunkCoverage> untested() {
         return hunks.stream().filter(HunkCoverage::untested).toList();
     }

@@ -7,7 +7,7 @@ import java.util.SortedMap;
  * The coverage of one hunk.
  *
  * @param reason why it was not built; otherwise empty
- * @param lines its executable lines; empty for a deletion or a folded branch, which count by the surrounding code
+ * @param lines its executable lines; empty for a deletion or a label, which count by the surrounding code
  */
 public record HunkCoverage(
         Series.FileChange file, Series.Hunk hunk, Status status, String reason, SortedMap<Integer, Status> lines) {
@@ -15,6 +15,8 @@ public record HunkCoverage(
     public enum Status {
         NOT_BUILT("not built"),
         NEVER_RAN("never ran"),
+        /** Part of built code, but with no instruction of its own to show that it ran. */
+        FOLDED("folded"),
         RAN("ran"),
         NO_CODE("no executable code");
 
@@ -30,7 +32,7 @@ public record HunkCoverage(
     }
 
     public boolean untested() {
-        return status == Status.NOT_BUILT || status == Status.NEVER_RAN;
+        return status != Status.RAN && status != Status.NO_CODE;
     }
 
     public int linesRan() {
@@ -53,6 +55,7 @@ public record HunkCoverage(
             case NO_CODE -> status.text();
             case NOT_BUILT -> status.text() + " (" + reason + ")";
             case NEVER_RAN -> lines.isEmpty() ? "surrounding code never ran" : status.text();
+            case FOLDED -> "folded: cannot tell whether it ran";
             case RAN ->
                 lines.isEmpty()
                         ? "surrounding code ran"

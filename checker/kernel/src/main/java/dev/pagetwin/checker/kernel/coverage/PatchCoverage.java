@@ -19,7 +19,7 @@ public final class PatchCoverage {
             "(Documentation|LICENSES|tools)/.*|.*\\.(rst|txt|md)|(.*/)?(MAINTAINERS|CREDITS|COPYING|README|\\.[^/]*)");
     private static final Pattern OBJECT = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
 
-    /** {@code around} stands for a hunk whose new lines have no code. */
+    /** {@code around} stands for a hunk whose new lines have no code, or holds the conditions of a folded one. */
     private record Plan(Series.FileChange file, Series.Hunk hunk, Map<Integer, Probe> lines, Probe around) {}
 
     private final List<Plan> plans = new ArrayList<>();
@@ -65,14 +65,18 @@ public final class PatchCoverage {
     }
 
     public CoverageReport measure(BitSet ran) {
-        List<HunkCoverage> hunks = new ArrayList<>();
-        for (Plan plan : plans) {
-            SortedMap<Integer, HunkCoverage.Status> lines = new TreeMap<>();
-            plan.lines.forEach((line, probe) -> lines.put(line, probe.status(ran)));
-            Probe all = lines.isEmpty() ? plan.around : Probe.any(plan.lines.values().stream());
-            hunks.add(new HunkCoverage(plan.file, plan.hunk, all.status(ran), all.missing(), lines));
-        }
-        return new CoverageReport(hunks);
+        return new CoverageReport(plans.stream().map(plan -> measure(plan, ran)).toList());
+    }
+
+    private static HunkCoverage measure(Plan plan, BitSet ran) {
+        Probe all = Probe.any(Stream.concat(plan.lines.values().stream(), Stream.of(plan.around)));
+        HunkCoverage.Status status = all.status(ran);
+        HunkCoverage.Status folded = status == HunkCoverage.Status.RAN ? HunkCoverage.Status.FOLDED : status;
+        SortedMap<Integer, HunkCoverage.Status> lines = new TreeMap<>();
+        plan.lines.forEach(
+                (line, probe) -> lines.put(line, probe.equals(Probe.OPTIMISED) ? folded : probe.status(ran)));
+        boolean witnessed = lines.isEmpty() || lines.containsValue(HunkCoverage.Status.RAN);
+        return new HunkCoverage(plan.file, plan.hunk, witnessed ? status : folded, all.missing(), lines);
     }
 
     private void addWithoutCode(Series.FileChange change, Series.Hunk hunk) {
@@ -116,14 +120,18 @@ public final class PatchCoverage {
         }
     }
 
-    /** No instruction shows that a folded branch was taken, so a hunk of nothing else counts by its conditions. */
+    /** The condition of a folded branch shows that it was built and where to aim, but not that it was taken. */
     private Plan withCode(Series.FileChange change, Series.Hunk hunk, Map<Integer, Probe> lines) {
         if (lines.values().stream().allMatch(Probe.OPTIMISED::equals)) {
             List<Probe> conditions = lines.keySet().stream()
                     .map(line -> probes.folded(tree.file(change.path()), line))
                     .toList();
             if (conditions.stream().allMatch(Probe::built)) {
-                return new Plan(change, hunk, Map.of(), Probe.any(conditions.stream()));
+                SourceFile file = tree.file(change.path());
+                lines.keySet()
+                        .removeIf(line -> file.on(line, line)
+                                .allMatch(i -> file.units().get(i).is(Unit.Kind.LABEL)));
+                return new Plan(change, hunk, lines, Probe.any(conditions.stream()));
             }
         }
         return new Plan(change, hunk, lines, Probe.NO_CODE);

@@ -190,12 +190,12 @@ class PatchCoverageTest {
             a.c | 27 | ~gone(); | surrounding code ran
             a.c | endif | ~gone(); | not built (#ifdef)
             a.c | entry | ~void gone(void) { out(0, 0); } | no executable code
-            a.c | goto done | return 0 | surrounding code ran
+            a.c | goto done | return 0 | folded: cannot tell whether it ran
             a.c | 51 | 0 | not built (optimised away or merged)
-            a.c | 52 | 0 | surrounding code never ran
-            a.c | 53 | 0 | surrounding code ran
-            a.c | 54 | 0 | surrounding code ran
-            a.c | 62 | 0 | surrounding code ran
+            a.c | 52 | 0 | never ran
+            a.c | 53 | 0 | folded: cannot tell whether it ran
+            a.c | 54 | 0 | folded: cannot tell whether it ran
+            a.c | 62 | 0 | folded: cannot tell whether it ran
             a.c | end: | '' | surrounding code ran
             b.S | 31 | 0 | 1 of 1 line ran
             b.S | 32 | 0 | never ran
@@ -217,6 +217,24 @@ class PatchCoverageTest {
         PatchCoverage coverage = coverage(path, now, was);
         assertThat(coverage.changesCode()).isFalse();
         assertThat(coverage.measure(new BitSet()).untested()).isEmpty();
+    }
+
+    @Test
+    void aFoldedJumpIsNeitherRunNorUnbuilt() {
+        HunkCoverage alone =
+                coverage("a.c", "goto done", "return 0").measure(RAN).untested().get(0);
+        int condition = alone.line() - 1;
+        var change = new Series.FileChange(
+                "a.c",
+                alone.file().before(),
+                alone.file().after(),
+                List.of(new Series.Hunk(condition, 2, condition, 2)));
+        CoverageReport both = PatchCoverage.of(
+                        tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, CROSS)
+                .measure(RAN);
+        assertThat(both.untested()).isEmpty();
+        assertThat(both.hunks().get(0).lines().values())
+                .containsExactly(HunkCoverage.Status.RAN, HunkCoverage.Status.FOLDED);
     }
 
     @Test
