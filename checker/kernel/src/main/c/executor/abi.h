@@ -6,6 +6,7 @@
 #define NULL ((void *)0)
 
 enum {
+	NR_fcntl = 25,
 	NR_ioctl = 29,
 	NR_mkdirat = 34,
 	NR_unlinkat = 35,
@@ -15,11 +16,13 @@ enum {
 	NR_openat = 56,
 	NR_close = 57,
 	NR_pipe2 = 59,
+	NR_lseek = 62,
 	NR_read = 63,
 	NR_write = 64,
 	NR_pread = 67,
 	NR_pwrite = 68,
 	NR_vmsplice = 75,
+	NR_splice = 76,
 	NR_fsync = 82,
 	NR_exit_group = 94,
 	NR_futex = 98,
@@ -46,10 +49,13 @@ enum {
 	NR_swapon = 224,
 	NR_swapoff = 225,
 	NR_mprotect = 226,
+	NR_msync = 227,
 	NR_munlock = 229,
 	NR_mincore = 232,
 	NR_madvise = 233,
+	NR_remap_file_pages = 234,
 	NR_mbind = 235,
+	NR_get_mempolicy = 236,
 	NR_migrate_pages = 238,
 	NR_move_pages = 239,
 	NR_wait4 = 260,
@@ -63,6 +69,7 @@ enum {
 	NR_io_uring_enter = 426,
 	NR_io_uring_register = 427,
 	NR_close_range = 436,
+	NR_cachestat = 451,
 };
 
 enum {
@@ -72,6 +79,7 @@ enum {
 	EAGAIN = 11,
 	ENOMEM = 12,
 	EFAULT = 14,
+	EEXIST = 17,
 	EINVAL = 22
 };
 enum {
@@ -86,6 +94,13 @@ enum {
 	FALLOC_KEEP_SIZE = 1,
 	FALLOC_PUNCH_HOLE = 2,
 	FADV_DONTNEED = 4,
+	SEEK_DATA = 3,
+	SEEK_HOLE = 4,
+	MS_SYNC = 4,
+	F_ADD_SEALS = 1033,
+	F_SEAL_WRITE = 8,
+	SWAP_FLAG_DISCARD = 0x10000,
+	MFD_ALLOW_SEALING = 2,
 	MFD_HUGETLB = 4,
 	HUGE_SHIFT = 26
 };
@@ -147,6 +162,8 @@ enum {
 	MREMAP_FIXED = 2,
 	MREMAP_DONTUNMAP = 4,
 	MPOL_PREFERRED = 1,
+	MPOL_F_NODE = 1,
+	MPOL_F_ADDR = 2,
 	MPOL_MF_MOVE_ALL = 4
 };
 
@@ -156,7 +173,9 @@ enum {
 	MAP_DROPPABLE = 8,
 	MAP_FIXED = 0x10,
 	MAP_ANONYMOUS = 0x20,
+	MAP_GROWSDOWN = 0x100,
 	MAP_LOCKED = 0x2000,
+	MAP_NORESERVE = 0x4000,
 	MAP_POPULATE = 0x8000,
 	MAP_HUGETLB = 0x40000,
 };
@@ -188,6 +207,10 @@ enum {
 enum {
 	UFFD_API = 0xaa,
 	UFFD_FEATURE_SIGBUS = 0x80,
+	/* fork, mremap, madvise and munmap. */
+	UFFD_FEATURE_EVENTS = 0x4e,
+	UFFD_EVENT_PAGEFAULT = 0x12,
+	UFFD_EVENT_FORK = 0x13,
 	UFFD_MISSING = 1,
 	UFFD_WP = 2,
 	UFFD_MINOR = 4
@@ -199,11 +222,13 @@ enum {
 #define UFFDIO_API 0xc018aa3f
 #define UFFDIO_REGISTER 0xc020aa00
 #define UFFDIO_UNREGISTER 0x8010aa01
+#define UFFDIO_WAKE 0x8010aa02
 #define UFFDIO_COPY 0xc028aa03
 #define UFFDIO_ZEROPAGE 0xc020aa04
 #define UFFDIO_MOVE 0xc028aa05
 #define UFFDIO_WRITEPROTECT 0xc018aa06
 #define UFFDIO_CONTINUE 0xc020aa07
+#define UFFDIO_POISON 0xc020aa08
 #define PAGEMAP_SCAN 0xc0606610
 #define LOOP_SET_FD 0x4c00
 
@@ -240,6 +265,15 @@ struct submission {
 struct completion {
 	u64 unused;
 	int result;
+};
+
+struct uffd_message {
+	u8 event;
+	/* Of a page fault, UFFD_WP or UFFD_MINOR among other bits; of a fork, the new descriptor.
+	 */
+	u64 detail;
+	u64 address;
+	u64 unused;
 };
 
 struct iovec {

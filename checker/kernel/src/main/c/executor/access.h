@@ -76,6 +76,31 @@ static void write_granules(const struct call *call, int page)
 	}
 }
 
+static long splice_granule(u64 position, struct granule *data)
+{
+	int pipe[2];
+	long done = sys(pipe2, pipe);
+
+	if (done)
+		return done;
+	done = sys(splice, shared->file, &position, pipe[1], NULL, sizeof(*data));
+	if (done > 0)
+		done = sys(read, pipe[0], data, sizeof(*data));
+	sys(close, pipe[0]);
+	sys(close, pipe[1]);
+	return done;
+}
+
+static long access_proc_mem(int writes, u64 address, struct granule *data)
+{
+	int fd = open("/proc/self/mem", O_RDWR);
+	long done = writes ? sys(pwrite, fd, data, sizeof(*data), address)
+	                   : sys(pread, fd, data, sizeof(*data), address);
+
+	sys(close, fd);
+	return done;
+}
+
 /* The kernel makes the access. Returns whether it succeeded. */
 static int access_by_kernel(struct thread *self, u64 address)
 {
@@ -99,6 +124,13 @@ static int access_by_kernel(struct thread *self, u64 address)
 		break;
 	case CALL_VM_WRITE:
 		done = sys(process_vm_writev, self->tid, &local, 1, &remote, 1);
+		break;
+	case CALL_MEM_READ:
+	case CALL_MEM_WRITE:
+		done = access_proc_mem(call->type == CALL_MEM_WRITE, address, &data);
+		break;
+	case CALL_FILE_SPLICE:
+		done = splice_granule(position, &data);
 		break;
 	case CALL_FILE_READ:
 		done = sys(pread, shared->file, &data, sizeof(data), position);

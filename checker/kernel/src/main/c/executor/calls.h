@@ -43,12 +43,68 @@ static long do_mmap(const struct call *call)
 		[ARG_MAP_PRIVATE] = MAP_PRIVATE,
 		[ARG_MAP_DROPPABLE] = MAP_DROPPABLE | MAP_ANONYMOUS,
 	};
-	u64 flags = MAP_FIXED | kinds[call->map] | (call->populate ? MAP_POPULATE : 0);
+	u64 flags = MAP_FIXED | kinds[call->map] | (call->populate ? MAP_POPULATE : 0) |
+	            (call->noreserve || call->wide ? MAP_NORESERVE : 0) |
+	            (call->growsdown ? MAP_GROWSDOWN : 0);
+	u64 size = call->len * shared->unit;
+	u64 offset = call->off * shared->unit;
 
 	if (shared->setup.hugetlb)
 		flags |= MAP_HUGETLB | huge_flag();
-	return status(sys(mmap, address_of(call->va), call->len * shared->unit, protection(call),
-	                  flags, shared->file, call->off * shared->unit));
+	if (call->device)
+		return status(sys(mmap, address_of(call->va), size, protection(call), flags,
+		                  device_fd, device_address + offset));
+	return status(sys(mmap, address_of(call->va), size + call->wide * WIDE_SIZE,
+	                  protection(call), flags, shared->file, offset));
+}
+
+static long do_munmap_all(void)
+{
+	long result = sys(munmap, BOUNDARY / 2, 2 * DETOUR_DISTANCE);
+	long huge = shared->setup.hugetlb ? read_number("/proc/self/status", "HugetlbPages:") : 0;
+
+	return result ?: huge + read_number("/proc/self/status", "VmLck:");
+}
+
+/* Does nothing unless the pages and their wide tail are one VMA. A move that also shrinks makes
+ * every kernel insist on that. */
+static long do_detour(const struct call *call, u64 address)
+{
+	u64 size = address_of(shared->setup.pages) + WIDE_SIZE - address;
+	u64 far = address_of(call->off) + DETOUR_DISTANCE;
+	int flags = MREMAP_MAYMOVE | MREMAP_FIXED;
+	long result = sys(mremap, address, size + shared->unit, size, flags, far);
+
+	if (result == -EFAULT)
+		return 0;
+	return status(result) ?: status(sys(mremap, far, size, size, flags, address));
+}
+
+/* Uses no stack, so that many children can have the same. */
+void idle(void *unused);
+asm(".text\n"
+    ".globl idle\n"
+    "idle:	mov x0, 0\n"
+    "	mov x1, 0\n"
+    "	mov x2, 0\n"
+    "	mov x3, 0\n"
+    "	mov x8, 73 /* ppoll */\n"
+    "	svc 0\n"
+    "	b idle\n");
+
+static long do_fork_idle(struct thread *self)
+{
+	int children[self->call.count];
+	int count = 0;
+
+	while (count < self->call.count &&
+	       (children[count] = spawn(CLONE_FILES | SIGCHLD, self->stack, idle, NULL)) > 0)
+		count++;
+	while (count--) {
+		sys(kill, children[count], SIGKILL);
+		sys(wait4, children[count]);
+	}
+	return 0;
 }
 
 /* Most kernels move one VMA at a time, and where VMAs end is their choice. So a refused range is
@@ -112,6 +168,7 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 		         (u64)entries,
 		         ENTRIES / REGION_WORDS,
 		         [11] = CATEGORIES };
+	struct range in_file = { address - shared->base, size };
 	long result;
 	int fd;
 
@@ -124,6 +181,21 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 		return read_number("/proc/self/smaps_rollup", "Rss:");
 	case ARG_WALK_NUMA_MAPS:
 		return read_number("/proc/self/numa_maps", "mapped=");
+	case ARG_WALK_MOVE_PAGES:
+		return sys(move_pages, sys(getpid, 0), 1, &address, NULL, entries);
+	case ARG_WALK_GET_MEMPOLICY:
+		return sys(get_mempolicy, entries, NULL, 0, address, MPOL_F_NODE | MPOL_F_ADDR);
+	case ARG_WALK_FUTEX:
+		return sys(futex, address, FUTEX_WAKE, 1);
+	case ARG_WALK_MSYNC:
+		return sys(msync, address, size, MS_SYNC);
+	case ARG_WALK_LSEEK:
+		return sys(lseek, shared->file,
+		           sys(lseek, shared->file, in_file.address, SEEK_DATA), SEEK_HOLE);
+	case ARG_WALK_CACHESTAT:
+		return sys(cachestat, shared->file, &in_file, entries);
+	case ARG_WALK_SWAPS:
+		return read_number("/proc/swaps", "/");
 	}
 	fd = open("/proc/self/pagemap", O_RDONLY);
 	if (call->walk == ARG_WALK_PAGEMAP_SCAN)
@@ -263,11 +335,84 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 		return uffd_fill(uffd, UFFDIO_ZEROPAGE, range, ARRAY_SIZE(range));
 	case CALL_UFFD_CONTINUE:
 		return uffd_fill(uffd, UFFDIO_CONTINUE, range, ARRAY_SIZE(range));
+	case CALL_UFFD_POISON:
+		return uffd_fill(uffd, UFFDIO_POISON, range, ARRAY_SIZE(range));
 	case CALL_UFFD_MOVE:
 		return uffd_fill(uffd, UFFDIO_MOVE, move, ARRAY_SIZE(move));
 	default:
 		return sys(ioctl, uffd, UFFDIO_WRITEPROTECT, range);
 	}
+}
+
+static long answer_fault(int uffd, int handler, const struct uffd_message *fault, u64 address)
+{
+	int wp = fault->detail & UFFD_WP;
+	struct call call = { .type = CALL_UFFD_UNREGISTER,
+		             .mode = wp ? ARG_MODE_MISSING : ARG_MODE_WP };
+
+	if (handler == ARG_HANDLER_REGISTER)
+		call.type = CALL_UFFD_REGISTER;
+	else if (handler == ARG_HANDLER_FILL)
+		call.type = wp                           ? CALL_UFFD_PROTECT
+		            : fault->detail & UFFD_MINOR ? CALL_UFFD_CONTINUE
+		                                         : CALL_UFFD_COPY;
+	return do_userfaultfd(uffd, &call, address, shared->unit);
+}
+
+static void run_handler(void *argument)
+{
+	enum {
+		PATIENCE = 4
+	};
+	int uffd = (long)argument;
+	struct range page = { 0, shared->unit };
+	struct uffd_message message;
+	int repeats = 0;
+
+	for (;;) {
+		if (sys(read, uffd, &message, sizeof(message)) <= 0)
+			continue;
+		if (message.event == UFFD_EVENT_FORK)
+			sys(close, (int)message.detail);
+		if (message.event != UFFD_EVENT_PAGEFAULT)
+			continue;
+		/* A fault that keeps coming back would look like a stall of the kernel. */
+		repeats = page.address == (message.address & -page.size) ? repeats + 1 : 0;
+		page.address = message.address & -page.size;
+		/* In a race the VMA may have been replaced, and then nothing else wakes the thread.
+		 */
+		if (answer_fault(uffd,
+		                 repeats < PATIENCE ? shared->setup.handler
+		                                    : ARG_HANDLER_UNREGISTER,
+		                 &message, page.address) < 0 ||
+		    shared->race_length)
+			sys(ioctl, uffd, UFFDIO_WAKE, &page);
+	}
+}
+
+static long open_userfaultfd(struct process *process)
+{
+	u64 api[] = { UFFD_API, shared->setup.handler ? UFFD_FEATURE_EVENTS : UFFD_FEATURE_SIGBUS,
+		      0 };
+	long uffd = sys(userfaultfd, 0);
+	long result = status(uffd) ?: sys(ioctl, uffd, UFFDIO_API, api);
+
+	process->own.uffd = uffd;
+	if (result || !shared->setup.handler)
+		return result;
+	return status(spawn(CLONE_VM | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD,
+	                    &process->handler.message, run_handler, (void *)uffd));
+}
+
+/* A handler keeps its descriptor. */
+static long close_userfaultfd(struct resources *own)
+{
+	int uffd = own->uffd;
+
+	if (uffd <= 0 || shared->setup.handler)
+		return -EINVAL;
+	own->uffd = -1;
+	return sys(close, uffd);
 }
 
 static void be_traced(void *unused)
@@ -282,14 +427,10 @@ static void be_traced(void *unused)
 static long prepare_call(struct thread *self)
 {
 	struct resources *own = &self->process->own;
-	u64 api[] = { UFFD_API, UFFD_FEATURE_SIGBUS, 0 };
 
 	switch (self->call.type) {
 	case CALL_UFFD_REGISTER:
-		if (own->uffd > 0)
-			return 0;
-		own->uffd = sys(userfaultfd, 0);
-		return status(own->uffd) ?: sys(ioctl, own->uffd, UFFDIO_API, api);
+		return own->uffd > 0 ? 0 : open_userfaultfd(self->process);
 	case CALL_PIN:
 		own->pinned = address_of(self->call.va);
 		return own->ring ? 0 : open_ring(own);
@@ -329,6 +470,12 @@ static long make_call(struct thread *self)
 		return do_mmap(call);
 	case CALL_MUNMAP:
 		return sys(munmap, address, size);
+	case CALL_MUNMAP_ALL:
+		return do_munmap_all();
+	case CALL_DETOUR:
+		return do_detour(call, address);
+	case CALL_REMAP_FILE_PAGES:
+		return sys(remap_file_pages, address, size, 0, position / page_size);
 	case CALL_MPROTECT:
 		return sys(mprotect, address, size, protection(call));
 	case CALL_MREMAP:
@@ -341,6 +488,8 @@ static long make_call(struct thread *self)
 		return read_number("/proc/self/status", "VmLck:") * 1024 / (long)page_size;
 	case CALL_FORK:
 		return start_process(&shared->processes[call->child], CLONE_PARENT);
+	case CALL_FORK_IDLE:
+		return do_fork_idle(self);
 	case CALL_EXIT:
 		return sys(exit_group, 0);
 	case CALL_PIN:
@@ -361,7 +510,13 @@ static long make_call(struct thread *self)
 		return sys(fallocate, shared->file, FALLOC_KEEP_SIZE, position, size);
 	case CALL_FILE_SYNC:
 		return sys(fsync, shared->file) ?: sys(fadvise, shared->file, 0, 0, FADV_DONTNEED);
-	case CALL_UFFD_REGISTER ... CALL_UFFD_MOVE:
+	case CALL_FILE_RESIZE:
+		return sys(ftruncate, shared->file, position + shared->unit);
+	case CALL_FILE_SEAL:
+		return sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_WRITE);
+	case CALL_UFFD_CLOSE:
+		return close_userfaultfd(own);
+	case CALL_UFFD_REGISTER ... CALL_UFFD_POISON:
 		return do_userfaultfd(own->uffd, call, address, size);
 	case CALL_KSM:
 		return do_ksm(address, size);
@@ -380,6 +535,8 @@ static long make_call(struct thread *self)
 		return set_thp(call);
 	case CALL_ZSWAP:
 		return set_zswap(call->zswap);
+	case CALL_TUNE:
+		return tune(call->knob);
 	case CALL_KHUGEPAGED:
 		return do_khugepaged();
 	case CALL_COMPACT:

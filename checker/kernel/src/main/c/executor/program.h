@@ -8,8 +8,15 @@ enum {
 	INIT_PRIORITY
 };
 
+/* When a timer fires, QEMU gives the turn to its first CPU. */
+enum {
+	RACER_CPU,
+	MAIN_CPU
+};
+
 /* The time that it takes to arm a timer and to put the racer to sleep. */
 #define LEAD_TIME (40 * MICROSECOND)
+#define HANDOVERS 16
 #define WATCHDOG_PERIOD (4L * MILLISECOND)
 #define STALL_TIME (30L * SECOND)
 
@@ -83,6 +90,9 @@ static void schedule(struct thread *self)
 		start = now() + LEAD_TIME;
 		shared->race_time = start + self->call.delay;
 		post(&racer->go);
+		/* QEMU runs one CPU at a time, and this passes the turn to the racer's. */
+		for (int i = 0; i < HANDOVERS && shared->setup.cpus > 1; i++)
+			asm volatile("yield");
 	} else {
 		signal_later(SIGKILL, TIMER_ABSTIME, start + self->call.delay + clock_offset);
 	}
@@ -111,7 +121,8 @@ static void run_call(struct thread *self, long prepared)
 		sys(close, injector);
 		result.injected = left == '0';
 	}
-	if (result.injected && result.value < 0 && call->type < FIRST_INVISIBLE_CALL) {
+	if (result.injected && result.value < 0 && call->type < FIRST_INVISIBLE_CALL &&
+	    (!shared->setup.unchecked || call->type == CALL_FORK)) {
 		self->repeating = 1;
 		result.value = make_call(self);
 		self->repeating = 0;
@@ -125,6 +136,9 @@ static void run_call(struct thread *self, long prepared)
 	if (call->kill)
 		sys(exit_group, 0);
 	report(self, result);
+	/* Nobody would make the child's calls. */
+	if (call->type == CALL_FORK && result.value)
+		sys(exit_group, 0);
 }
 
 static void run_racer(void *argument)
@@ -132,7 +146,7 @@ static void run_racer(void *argument)
 	struct thread *self = argument;
 
 	become(self);
-	move_to_cpu(1);
+	move_to_cpu(RACER_CPU);
 	for (;;) {
 		long prepared;
 
@@ -173,7 +187,7 @@ static void run_process(void *argument)
 		next = advance(self);
 	}
 	if (shared->request.races) {
-		move_to_cpu(0);
+		move_to_cpu(MAIN_CPU);
 		spawn(CLONE_VM | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD,
 		      &process->racer.message, run_racer, &process->racer);
 	}
@@ -364,6 +378,7 @@ static struct thread *initialize(u64 *stack)
 	sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));
 	for (int i = 0; i < ARRAY_SIZE(handled); i++)
 		sys(rt_sigaction, handled[i], action, NULL, sizeof(blocked));
+	move_to_cpu(MAIN_CPU);
 	prepare_system();
 	sys(clock_gettime, CLOCK_MONOTONIC, &time);
 	clock_offset = time.seconds * SECOND + time.nanoseconds - now();

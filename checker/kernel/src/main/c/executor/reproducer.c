@@ -97,7 +97,8 @@ static void judge_access(int index, const struct access *seen)
 static void judge_result(int index, struct result result)
 {
 	int type = program[index].type;
-	int must_succeed = type == CALL_SETUP || (type >= CALL_PIN && type < CALL_UFFD_COPY);
+	int must_succeed = type == CALL_SETUP ||
+	                   (type >= CALL_PIN && type < CALL_UFFD_COPY && !program[0].unchecked);
 
 	run->results[index] = result;
 	for (const struct check *check = checks; check->call; check++) {
@@ -117,6 +118,7 @@ static void exchange(struct message *message)
 		message->call.len = message->call.len ?: 1;
 		message->call.granules = message->call.granules ?: 1;
 		message->call.pages = message->call.pages ?: 1;
+		message->call.count = message->call.count ?: 1;
 		break;
 	case MESSAGE_ACCESS:
 		if (!run->scribbling)
@@ -231,8 +233,7 @@ static long read_gauge(const struct gauge *gauge)
 
 	for (const struct term *term = gauge->terms; term->sign; term++)
 		sum += term->sign * read_term(term);
-	/* A counter that is decremented too often grows downwards. */
-	return sum < 0 ? -sum : sum;
+	return sum;
 }
 
 static void check_leak(const struct gauge *gauge)

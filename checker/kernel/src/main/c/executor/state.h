@@ -12,6 +12,9 @@ enum {
 
 #define SHARED_ADDRESS 0x500000UL
 #define BOUNDARY (1UL << 32)
+/* What a wide mapping adds, and where mremap.detour takes it. */
+#define WIDE_SIZE (1UL << 32)
+#define DETOUR_DISTANCE (1UL << 34)
 
 struct thread {
 	u8 tracee_stack[1024];
@@ -35,6 +38,8 @@ struct process {
 	struct thread main;
 	/* Makes the calls that interrupt another. */
 	struct thread racer;
+	/* Reads the events of userfaultfd. */
+	struct thread handler;
 	/* Whether its end is part of the program. */
 	int leaving;
 	struct resources {
@@ -60,6 +65,8 @@ static struct shared {
 	int anon_orders[ORDERS];
 	int shmem_orders[ORDERS];
 	int swap_is_on;
+	/* One bit for each knob that is not at its default. */
+	int tuned;
 	u64 base;
 	/* The size of a page, or of a huge page in a hugetlb program. */
 	u64 unit;
@@ -74,7 +81,8 @@ static struct shared {
 static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
-static int reclaim_fd, split_fd, source_fd;
+static int reclaim_fd, split_fd, source_fd, device_fd;
+static u64 device_address;
 /* A mapping of source_fd, which holds each value of a granule, and from the second page on the
  * source of UFFDIO_COPY. */
 static u8 *source;

@@ -10,12 +10,13 @@ enum {
 	SWAP_SIZE = 16 << 20,
 	TINY_SWAP_PAGES = 6,
 	SOURCE_SIZE = 4 << 20,
-	SPARE_SWAP = ARG_SWAP_TINY + 1
+	SWAP_FILE_SIZE = 1 << 20,
+	SPARE_SWAP = ARG_SWAP_FILE + 1
 };
 
 static const char *const swap_devices[] = {
-	[ARG_SWAP_ZRAM] = "zram0", [ARG_SWAP_BRD] = "ram0", [ARG_SWAP_LOOP] = "loop0",
-	[ARG_SWAP_TINY] = "loop1", [SPARE_SWAP] = "loop2",
+	[ARG_SWAP_ZRAM] = "zram0", [ARG_SWAP_BRD] = "ram0",          [ARG_SWAP_LOOP] = "loop0",
+	[ARG_SWAP_TINY] = "loop1", [ARG_SWAP_FILE] = "../disk/swap", [SPARE_SWAP] = "loop2",
 };
 
 static char *swap_path(char path[TEXT_SIZE], int device)
@@ -36,19 +37,25 @@ static void attach_loop(const char *device, int file)
 static void make_swap(int device)
 {
 	static const char magic[] = "SWAPSPACE2";
-	u32 pages = device >= ARG_SWAP_TINY ? TINY_SWAP_PAGES : SWAP_SIZE / page_size;
-	u32 version_and_last_page[] = { 1, pages - 1 };
+	u32 pages = device == ARG_SWAP_FILE   ? SWAP_FILE_SIZE / page_size
+	            : device >= ARG_SWAP_TINY ? TINY_SWAP_PAGES
+	                                      : SWAP_SIZE / page_size;
+	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
 	char path[TEXT_SIZE];
 	int fd;
 
-	if (device >= ARG_SWAP_LOOP) {
+	if (device == ARG_SWAP_FILE) {
+		fd = open(swap_path(path, device), O_RDWR | O_CREAT);
+		sys(write, fd, source + page_size, SWAP_FILE_SIZE);
+		sys(close, fd);
+	} else if (device >= ARG_SWAP_LOOP) {
 		format(path, "/ram/%s", swap_devices[device]);
 		fd = open(path, O_RDWR | O_CREAT);
 		sys(ftruncate, fd, pages * page_size);
 		attach_loop(swap_path(path, device), fd);
 	}
 	fd = open(swap_path(path, device), O_RDWR);
-	sys(pwrite, fd, version_and_last_page, sizeof(version_and_last_page), 1024);
+	sys(pwrite, fd, header, sizeof(header), 1024);
 	sys(pwrite, fd, magic, sizeof(magic) - 1, page_size - (sizeof(magic) - 1));
 	sys(fsync, fd);
 	sys(close, fd);
@@ -64,7 +71,8 @@ static long switch_swap(int device)
 	if (result == -ENOMEM || result == -EINTR)
 		return result;
 	shared->settings.swap = device;
-	result = sys(swapon, swap_path(path, device));
+	result = sys(swapon, swap_path(path, device),
+	             device == ARG_SWAP_BRD ? SWAP_FLAG_DISCARD : 0);
 	shared->swap_is_on = !result;
 	return result;
 }
@@ -115,6 +123,42 @@ static long set_zswap(int on)
 	              on ? "1" : "0");
 }
 
+static long tune(int knob)
+{
+	/* The file, its default and the other value. */
+	static const char *const knobs[][3] = {
+		[ARG_KNOB_KSM_ZERO_PAGES] = { KSM "use_zero_pages", "0", "1" },
+		[ARG_KNOB_KSM_PER_NODE] = { KSM "merge_across_nodes", "1", "0" },
+		[ARG_KNOB_KSM_SHARING] = { KSM "max_page_sharing", "256", "2" },
+		[ARG_KNOB_THP_ZERO_PAGE] = { THP "use_zero_page", "1", "0" },
+		[ARG_KNOB_THP_DEFRAG] = { THP "defrag", "madvise", "always" },
+		[ARG_KNOB_THP_MAX_PTES_NONE] = { THP "khugepaged/max_ptes_none", "511", "0" },
+		[ARG_KNOB_FAULT_AROUND] = { "/debug/fault_around_bytes", "65536", "0" },
+	};
+	long result = echo(knobs[knob][0], knobs[knob][shared->tuned >> knob & 1 ? 1 : 2]);
+
+	if (!result)
+		shared->tuned ^= 1 << knob;
+	return result;
+}
+
+/* ksmd keeps a process that has ended until it scans again. */
+static void reset_ksm(void)
+{
+	echo(KSM "run", "2");
+	echo(KSM "run", "0");
+}
+
+static void reset_knobs(void)
+{
+	if (shared->tuned)
+		reset_ksm();
+	for (int knob = 0; shared->tuned >> knob; knob++) {
+		if (shared->tuned >> knob & 1)
+			tune(knob);
+	}
+}
+
 static long set_limit(int pages)
 {
 	char bytes[TEXT_SIZE];
@@ -150,16 +194,23 @@ static long pool_counter(char path[TEXT_SIZE], const char *name)
 	return read_number(path, "");
 }
 
-/* Enough for the file, a copy in each process, their reservations, and migration, whatever has
- * leaked before. */
-static long fill_hugetlb_pool(int pages)
+/* An ample pool is enough for the file, a copy in each process, their reservations, and migration,
+ * whatever has leaked before. */
+static long fill_hugetlb_pool(const struct call *setup)
 {
 	char path[TEXT_SIZE];
-	int available = pool_counter(path, "free") - pool_counter(path, "resv");
-	int lacking = (2 * PROCESSES + 1) * pages + 2 * PROCESSES - available;
-	int wanted = pool_counter(path, "nr") + lacking;
+	int ample = (2 * PROCESSES + 1) * setup->pages + 2 * PROCESSES;
+	int sizes[] = {
+		[ARG_POOL_AMPLE] = ample, [ARG_POOL_TIGHT] = setup->pages, [ARG_POOL_SURPLUS] = 0
+	};
+	int surplus = setup->pool == ARG_POOL_SURPLUS ? ample : 0;
+	int lacking = sizes[setup->pool] - pool_counter(path, "free") + pool_counter(path, "resv");
+	int wanted;
 
-	if (lacking <= 0)
+	if (pool_counter(path, "nr_overcommit") != surplus)
+		echo(path, "%d", surplus);
+	wanted = pool_counter(path, "nr") + lacking;
+	if (lacking <= 0 && !setup->pool)
 		return 0;
 	return echo(path, "%d", wanted) ?: pool_counter(path, "nr") < wanted ? -ENOMEM : 0;
 }
@@ -176,7 +227,8 @@ static long create_file(const struct call *setup)
 		sys(unlinkat, AT_FDCWD, "/disk/lost+found/file");
 	} else {
 		shared->file =
-			sys(memfd_create, "file", setup->hugetlb ? MFD_HUGETLB | huge_flag() : 0);
+			sys(memfd_create, "file",
+		            MFD_ALLOW_SEALING | (setup->hugetlb ? MFD_HUGETLB | huge_flag() : 0));
 	}
 	return status(shared->file) ?: sys(ftruncate, shared->file, setup->pages * shared->unit);
 }
@@ -187,11 +239,14 @@ static long apply_setup(const struct call *setup)
 
 	shared->unit = page_size << setup->hugetlb;
 	shared->base = BOUNDARY - setup->below * shared->unit;
+	reset_knobs();
 	result = create_file(setup);
+	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)
+		return -ENOENT;
 	if (!shared->swap_is_on || shared->settings.swap != setup->swap)
 		result = result ?: switch_swap(setup->swap);
 	if (setup->hugetlb)
-		result = result ?: fill_hugetlb_pool(setup->pages);
+		result = result ?: fill_hugetlb_pool(setup);
 	result = result ?: set_thp(setup);
 	result = result ?: set_zswap(setup->zswap);
 	result = result ?: set_limit(setup->limit);
@@ -214,6 +269,7 @@ static void settle(void)
 {
 	char path[TEXT_SIZE];
 
+	reset_ksm();
 	sleep(0, SECOND / 4);
 	/* Drains the per-CPU LRU batches. */
 	sys(move_pages, 0, 0, path, path, path);
@@ -298,12 +354,19 @@ static void prepare_system(void)
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);
 	echo("/sys/block/zram0/disksize", "%d", SWAP_SIZE);
+	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
+	/* Swap on a rotating disk has an allocator of its own. */
+	echo("/sys/block/loop3/queue/rotational", "1");
+	mount("/dev/loop3", "/disk", "ext2");
+	create_source();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
-	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
-	mount("/dev/loop3", "/disk", "ext2");
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open("/debug/split_huge_pages", O_WRONLY);
-	create_source();
+	device_fd = open("/dev/mem", O_RDWR);
+	device_address = read_number("/proc/cmdline", "device_megabyte=") << 20;
+	/* Committed_AS stops at 0, which would hide memory that is uncharged twice. */
+	sys(madvise, sys(mmap, 0, BOUNDARY, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1), BOUNDARY,
+	    MADV_DONTFORK);
 }

@@ -5,6 +5,7 @@
  * plugin also reads page tables, counts instructions, and records which kernel code ran. It knows
  * the arm64 architecture, and nothing of Linux.
  */
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,11 +18,14 @@
 #include "qemu.h"
 
 enum {
-	MAX_BLOCKS = 1 << 20,
+	MAX_BLOCKS = 1 << 19,
 	MAX_FRAMES = 24,
 	MAX_FD = 64,
 	MAX_PTES = 16384,
-	MAX_POINTS = 256
+	MAX_POINTS = 8192,
+	CONTEXTS = 1024,
+	CONTEXT_FRAMES = 5,
+	POINTS_PER_CONTEXT = 2
 };
 enum {
 	X0,
@@ -45,6 +49,8 @@ enum {
 struct counters {
 	/* Instructions since the last message. */
 	u64 instructions;
+	/* How many more preemption points of the profiled call to look at. */
+	u64 points_left;
 	u64 ran[MAX_BLOCKS];
 };
 
@@ -53,7 +59,12 @@ int qemu_plugin_version = 4;
 static u8 *nodes[NODES];
 static u64 node_size;
 static void *registers[REGISTERS];
+static int cpus;
 static void *scoreboard;
+/* All CPUs share one thread and one clock, so they share the counters too. */
+static struct counters *counters;
+/* Instructions since the request began. */
+static u64 work;
 static struct block blocks[MAX_BLOCKS];
 static u32 block_count, reported_blocks;
 static struct request request;
@@ -61,8 +72,9 @@ static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
 static u8 marks[TEXT_INSTRUCTIONS / 8];
 static int booted, boot_periods;
-/* The call that is being profiled, and how many of its preemption points are left to report. */
-static int profiled_call, points_left;
+static int profiled_call;
+/* How often the profiled call was in each context. A loop would repeat one many times. */
+static u8 visits[CONTEXTS];
 
 static void fail(const char *why)
 {
@@ -83,11 +95,6 @@ static void receive(void *to, size_t size)
 {
 	if (size && fread(to, size, 1, stdin) != 1)
 		_exit(0);
-}
-
-static struct counters *counters_of(unsigned int cpu)
-{
-	return qemu_plugin_scoreboard_find(scoreboard, cpu);
 }
 
 static u64 read_register(int which)
@@ -220,18 +227,16 @@ static void emit_page_tables(const struct tables *tables, const struct message *
 static void emit_coverage(void)
 {
 	static struct block ran[MAX_BLOCKS];
+	int count = 0;
 
-	for (int cpu = 0; cpu < qemu_plugin_num_vcpus(); cpu++) {
-		struct counters *counters = counters_of(cpu);
-		int count = 0;
-
-		for (u32 i = 0; i < block_count; i++) {
-			if (counters->ran[i])
-				ran[count++] = blocks[i];
-			counters->ran[i] = 0;
-		}
-		emit(MESSAGE_COVERAGE, 0, ran, count * sizeof(*ran));
+	for (u32 i = 0; i < block_count; i++) {
+		if (counters->ran[i])
+			ran[count++] = blocks[i];
+		counters->ran[i] = 0;
 	}
+	emit(MESSAGE_COVERAGE, 0, ran, count * sizeof(*ran));
+	emit(MESSAGE_WORK, 0, &work, sizeof(work));
+	work = 0;
 }
 
 static void next_request(struct message *message)
@@ -258,7 +263,9 @@ static void on_hypercall(unsigned int cpu, void *unused)
 
 	if (!message || message->done)
 		return;
-	points_left = 0;
+	counters->points_left = 0;
+	work += counters->instructions;
+	counters->instructions = 0;
 	if (message->type == MESSAGE_READY) {
 		next_request(message);
 	} else if (message->type == MESSAGE_FETCH) {
@@ -267,7 +274,8 @@ static void on_hypercall(unsigned int cpu, void *unused)
 		emit_page_tables(&tables, message);
 	} else if (message->type == MESSAGE_BEGIN) {
 		profiled_call = message->index;
-		points_left = MAX_POINTS;
+		counters->points_left = MAX_POINTS;
+		memset(visits, 0, sizeof(visits));
 	} else if (message->size <= sizeof(message->text)) {
 		emit(message->type, message->index, message->text, message->size);
 	}
@@ -278,83 +286,151 @@ static void on_hypercall(unsigned int cpu, void *unused)
 	}
 	if (message->type == MESSAGE_STALL)
 		fflush(stdout);
-	for (int i = 0; i < qemu_plugin_num_vcpus(); i++)
-		counters_of(i)->instructions = 0;
 	message->done = 1;
 }
 
-/* Reports the kernel stack, by its frame pointers, and ends QEMU. */
-static void on_stall(unsigned int cpu, void *unused)
+/* Appends the kernel's return addresses, by its frame pointers. Returns the new depth. */
+static int unwind(u64 *stack, int depth, int max_depth)
 {
 	struct tables tables = tables_of(TTBR1);
-	u64 stack[MAX_FRAMES] = { read_register(PC) };
 	u64 frame = read_register(FP);
 	u64 *record;
-	int depth = 1;
 
-	counters_of(cpu)->instructions = 0;
-	if (!booted && ++boot_periods < BOOT_PERIODS)
-		return;
-	while (depth < MAX_FRAMES && frame % 16 == 0 && (record = translate(&tables, frame, 0))) {
+	while (depth < max_depth && frame >> 63 && frame % 16 == 0 &&
+	       (record = translate(&tables, frame, 0))) {
 		frame = record[0];
 		stack[depth++] = record[1];
 	}
+	return depth;
+}
+
+/* Reports the kernel stack, and ends QEMU. */
+static void on_stall(unsigned int cpu, void *unused)
+{
+	u64 stack[MAX_FRAMES] = { 0 };
+	int depth = unwind(stack, 1, MAX_FRAMES);
+
+	stack[0] = read_register(PC);
+	counters->instructions = 0;
+	if (!booted && ++boot_periods < BOOT_PERIODS)
+		return;
 	emit_coverage();
 	emit(MESSAGE_STALL, 0, stack, depth * sizeof(*stack));
 	fflush(stdout);
 	_exit(0);
 }
 
-static void on_point(unsigned int cpu, void *marked)
+/* The first marked instruction of a block, or 0. */
+static u32 mark_in(const struct block *block)
 {
-	if (points_left) {
-		struct point point = { counters_of(cpu)->instructions, marked != NULL };
+	for (u32 i = block->first; i < block->first + block->count; i++) {
+		if (marks[i % TEXT_INSTRUCTIONS / 8] >> i % 8 & 1)
+			return i;
+	}
+	return 0;
+}
 
-		points_left--;
+static void on_point(unsigned int cpu, void *data)
+{
+	const struct block *block = data;
+	struct point point = { counters->instructions, 0, block->first };
+	u64 stack[CONTEXT_FRAMES];
+
+	if (!counters->points_left)
+		return;
+	counters->points_left--;
+	point.mark = mark_in(block);
+	stack[0] = read_register(LR);
+	for (int depth = unwind(stack, 1, CONTEXT_FRAMES); depth; depth--)
+		point.context = point.context * 1000003 + stack[depth - 1] / sizeof(u32);
+	if (visits[point.context % CONTEXTS] < POINTS_PER_CONTEXT) {
+		visits[point.context % CONTEXTS]++;
 		emit(MESSAGE_POINT, profiled_call, &point, sizeof(point));
 	}
 }
 
-/* Locks are dropped by a store-release (STLR), or by an atomic operation with release semantics
- * alone. */
-static int releases(u32 instruction)
+/* Whether another thread may find something new after this instruction. Locks are dropped by a
+ * store-release, or by an atomic operation with release semantics alone. Only another CPU can
+ * look while a spinlock is held, which is when PTEs are exchanged and TLBs invalidated. */
+static int opens_window(u32 instruction)
 {
-	return (instruction & 0x3ffffc00) == 0x089ffc00 || (instruction & 0x3fe00c00) == 0x38600000;
+	int stlr = (instruction & 0x3ffffc00) == 0x089ffc00;
+	int atomic_release = (instruction & 0x3fe00c00) == 0x38600000;
+	int swp = (instruction & 0xff20fc00) == 0xf8208000;
+	int tlbi = (instruction & 0xfff8f000) == 0xd5088000;
+
+	return stlr || atomic_release || (cpus > 1 && (swp || tlbi));
+}
+
+static void on_user_block(unsigned int cpu, void *count)
+{
+	counters->instructions += (u64)count;
+	if (counters->instructions > STALL_INSTRUCTIONS)
+		on_stall(cpu, NULL);
+}
+
+static void on_kernel_block(unsigned int cpu, void *data)
+{
+	const struct block *block = data;
+
+	counters->ran[block - blocks] = 1;
+	on_user_block(cpu, (void *)(u64)block->count);
+}
+
+/* A user block has no record. */
+static void instrument_with_calls(void *block, struct block *record, u64 count, int point)
+{
+	qemu_plugin_register_vcpu_tb_exec_cb(block, record ? on_kernel_block : on_user_block,
+	                                     READS_REGISTERS, record ?: (void *)count);
+	if (point)
+		qemu_plugin_register_vcpu_tb_exec_cb(block, on_point, READS_REGISTERS, record);
+}
+
+#define COUNTER(member) ((struct counter){ scoreboard, offsetof(struct counters, member) })
+
+/* Faster, but inline counters are per CPU. */
+static void instrument_inline(void *block, struct block *record, u64 count, int point)
+{
+	qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(block, INLINE_ADD, COUNTER(instructions),
+	                                                  count);
+	qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_stall, READS_REGISTERS, IF_GREATER,
+	                                          COUNTER(instructions), STALL_INSTRUCTIONS, NULL);
+	if (record)
+		qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(block, INLINE_STORE,
+		                                                  COUNTER(ran[record - blocks]), 1);
+	if (point)
+		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_point, READS_REGISTERS,
+		                                          IF_GREATER, COUNTER(points_left), 0,
+		                                          record);
 }
 
 static void on_translate(u64 id, void *block)
 {
-	struct counter instructions = { scoreboard, 0 };
 	u64 address = qemu_plugin_tb_vaddr(block);
-	u32 first = address / sizeof(u32) % TEXT_INSTRUCTIONS;
 	u32 count = qemu_plugin_tb_n_insns(block);
-	int kernel = address >> 63;
-	int marked = 0, unlocks = 0;
+	struct block *record = NULL;
+	int point = 0;
 
+	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
+	if (address >> 63) {
+		if (block_count == MAX_BLOCKS)
+			fail("too many translated blocks");
+		record = &blocks[block_count++];
+		*record = (struct block){ address / sizeof(u32) % TEXT_INSTRUCTIONS, count };
+		point = mark_in(record) != 0;
+	}
 	for (u32 i = 0; i < count; i++) {
 		void *instruction = qemu_plugin_tb_get_insn(block, i);
 		u32 word = 0;
 
 		qemu_plugin_insn_data(instruction, &word, sizeof(word));
-		if (!kernel && word == HYPERCALL)
+		if (record)
+			point |= opens_window(word);
+		else if (word == HYPERCALL)
 			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_hypercall,
 			                                       READS_REGISTERS, NULL);
-		marked |= marks[(first + i) % TEXT_INSTRUCTIONS / 8] >> (first + i) % 8 & 1;
-		unlocks |= releases(word);
 	}
-	qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(block, INLINE_ADD, instructions, count);
-	qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_stall, READS_REGISTERS, IF_GREATER,
-	                                          instructions, STALL_INSTRUCTIONS, NULL);
-	if (!kernel)
-		return;
-	if (marked || unlocks)
-		qemu_plugin_register_vcpu_tb_exec_cb(block, on_point, NO_REGISTERS,
-		                                     marked ? marks : NULL);
-	if (block_count == MAX_BLOCKS)
-		fail("too many translated blocks");
-	blocks[block_count++] = (struct block){ first, count };
-	qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(
-		block, INLINE_STORE, (struct counter){ scoreboard, block_count * sizeof(u64) }, 1);
+	(cpus == 1 ? instrument_inline : instrument_with_calls)(block, record, count, point);
 }
 
 static void on_exit_of_qemu(u64 id, void *unused)
@@ -363,7 +439,7 @@ static void on_exit_of_qemu(u64 id, void *unused)
 	fflush(stdout);
 }
 
-int qemu_plugin_install(u64 id, const void *info, int argc, char **argv)
+int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **argv)
 {
 	static char buffer[1 << 16];
 	u32 size;
@@ -371,6 +447,7 @@ int qemu_plugin_install(u64 id, const void *info, int argc, char **argv)
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
 	receive(&size, sizeof(size));
 	receive(marks, size);
+	cpus = machine->cpus;
 	scoreboard = qemu_plugin_scoreboard_new(sizeof(struct counters));
 	qemu_plugin_register_vcpu_tb_trans_cb(id, on_translate);
 	qemu_plugin_register_atexit_cb(id, on_exit_of_qemu, NULL);

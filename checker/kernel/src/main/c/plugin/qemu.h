@@ -29,6 +29,13 @@ struct counter {
 	size_t offset;
 };
 
+struct machine {
+	const char *architecture;
+	int versions[2];
+	_Bool whole_system;
+	int cpus;
+};
+
 typedef void cpu_callback(unsigned int cpu, void *data);
 typedef void callback(u64 id, void *data);
 
@@ -38,7 +45,6 @@ unsigned int g_array_get_element_size(struct array *);
 
 struct array *qemu_plugin_get_registers(void);
 int qemu_plugin_read_register(void *, struct array *);
-int qemu_plugin_num_vcpus(void);
 void *qemu_plugin_scoreboard_new(size_t);
 void *qemu_plugin_scoreboard_find(void *, unsigned int);
 u64 qemu_plugin_tb_vaddr(void *);

@@ -24,6 +24,12 @@ public enum Arg {
     /** Anonymous memory, a shared or private mapping of the program's file, or {@code MAP_DROPPABLE}. */
     MAP("anon", "shared", "private", "droppable"),
     POPULATE,
+    NORESERVE,
+    GROWSDOWN,
+    /** Maps device memory in place of the file ({@code VM_PFNMAP}). */
+    DEVICE,
+    /** The mapping goes on for 4 GiB beyond the range under test, so that it owns whole page tables. */
+    WIDE,
     /** The first granule in each page. */
     GRANULE(0, Content.GRANULES - 1),
     GRANULES(1, Content.GRANULES),
@@ -38,8 +44,32 @@ public enum Arg {
     NODE(0, 1),
     /** The interface that migrates. */
     VIA("move_pages", "mbind", "migrate_pages"),
-    /** The interface that walks the page tables. */
-    WALK("pagemap", "mincore", "smaps", "numa_maps", "clear_refs", "pagemap_scan"),
+    /** The interface that looks at the page tables, the page cache or swap. */
+    WALK(
+            "pagemap",
+            "mincore",
+            "smaps",
+            "numa_maps",
+            "clear_refs",
+            "pagemap_scan",
+            "move_pages",
+            "get_mempolicy",
+            "futex",
+            "msync",
+            "lseek",
+            "cachestat",
+            "swaps"),
+    /** A setting in sysfs or debugfs. */
+    KNOB(
+            "ksm-zero-pages",
+            "ksm-per-node",
+            "ksm-sharing",
+            "thp-zero-page",
+            "thp-defrag",
+            "thp-max-ptes-none",
+            "fault-around"),
+    /** A number of processes. */
+    COUNT(1, 200),
     /** The size of the address range under test and of the file, in pages. */
     PAGES(1, 4096),
     /** The pages of that range that lie below a page table boundary. */
@@ -48,8 +78,8 @@ public enum Arg {
     HUGETLB(0, 13),
     /** The program's file is a memfd, or lies on a disk file system. */
     FILE("memfd", "disk"),
-    /** The swap device: synchronous (zram, brd), asynchronous (loop), or one that soon is full. */
-    SWAP("zram", "brd", "loop", "tiny"),
+    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, or a file. */
+    SWAP("zram", "brd", "loop", "tiny", "file"),
     /** A folio order. */
     ORDER(0, 13),
     /** Whether all smaller folio orders are enabled too. */
@@ -63,6 +93,17 @@ public enum Arg {
     SLOW_IO,
     /** {@link #FAIL_NTH} also counts swap reads and writes. */
     IO_ERRORS,
+    /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
+    CPUS(1, 2),
+    /**
+     * The program may make calls and races that the specification does not define. What it reads is not judged, but
+     * the kernel must not crash, stall or leak.
+     */
+    UNCHECKED,
+    /** Unchecked programs: what a thread that reads userfaultfd's events does about a fault. */
+    HANDLER("none", "fill", "unregister", "register"),
+    /** Unchecked programs: the hugetlb pool has enough pages, too few, or only surplus pages. */
+    POOL("ample", "tight", "surplus"),
     /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */
     FAIL_NTH(0, 1000),
     /** Any call: this many following calls run in another thread, starting {@link #DELAY} into this one. */

@@ -57,26 +57,47 @@ public enum CallType {
             READAHEAD,
             LIMIT,
             SLOW_IO,
-            IO_ERRORS),
+            IO_ERRORS,
+            Arg.CPUS,
+            Arg.UNCHECKED,
+            Arg.HANDLER,
+            Arg.POOL),
 
     READ("read", Reads.READ, VA, LEN),
     LOAD("load", Reads.LOAD, VA, GRANULE),
     LDG("ldg", Reads.LDG, VA, GRANULE),
     CHECKED_LOAD("checked-load", Reads.CHECKED_LOAD, VA, GRANULE, TAG),
     VM_READ("vm.read", Reads.LOAD, VA, GRANULE),
+    MEM_READ("mem.read", Reads.MEM_READ, VA, GRANULE),
     PTRACE_PEEK("ptrace.peek", Reads.PTRACE_PEEK, VA, GRANULE),
     STORE("store", Writes.STORE, VA, LEN, GRANULE, GRANULES, DATA, VARY),
     STG("stg", Writes.STG, VA, LEN, GRANULE, GRANULES, TAG, VARY),
     VM_WRITE("vm.write", Writes.STORE, VA, GRANULE, DATA),
+    MEM_WRITE("mem.write", Writes.MEM_WRITE, VA, GRANULE, DATA),
     PTRACE_POKE("ptrace.poke", Writes.PTRACE_POKE, VA, GRANULE, TAG),
     PIN("pin", Pins.PIN, VA),
     DMA("dma", Pins.DMA, VA, GRANULE, DATA),
     UNPIN("unpin", Pins.UNPIN),
 
-    MMAP("mmap", Mappings.MMAP, VA, LEN, PROT, MTE, MAP, OFF, POPULATE),
+    MMAP(
+            "mmap",
+            Mappings.MMAP,
+            VA,
+            LEN,
+            PROT,
+            MTE,
+            MAP,
+            OFF,
+            POPULATE,
+            Arg.NORESERVE,
+            Arg.GROWSDOWN,
+            Arg.DEVICE,
+            Arg.WIDE),
     MUNMAP("munmap", Mappings.MUNMAP, VA, LEN),
+    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL),
     MPROTECT("mprotect", Mappings.MPROTECT, VA, LEN, PROT, MTE),
     MREMAP("mremap", Mappings.MREMAP, VA, LEN, TO, GROW, DONTUNMAP),
+    DETOUR("mremap.detour", Mappings.DETOUR, VA, OFF),
     MLOCK("mlock", Locks.MLOCK, VA, LEN, POPULATE),
     MUNLOCK("munlock", Locks.MUNLOCK, VA, LEN),
     VMLCK("vmlck", Locks.VMLCK),
@@ -97,6 +118,7 @@ public enum CallType {
     PUNCH("punch", FileCalls.PUNCH, OFF, LEN, GRANULE),
     TRUNCATE("truncate", FileCalls.TRUNCATE, OFF, GRANULE),
     FILE_READ("file.read", FileCalls.READ, OFF, GRANULE),
+    FILE_SPLICE("file.splice", FileCalls.SPLICE, OFF, GRANULE),
     FILE_WRITE("file.write", FileCalls.WRITE, OFF, GRANULE, DATA),
 
     UFFD_REGISTER("uffd.register", Userfaultfd.REGISTER, VA, LEN, MODE),
@@ -106,6 +128,13 @@ public enum CallType {
     UFFD_ZERO("uffd.zero", Userfaultfd.ZERO, VA, LEN),
     UFFD_CONTINUE("uffd.continue", Userfaultfd.CONTINUE, VA, LEN),
     UFFD_MOVE("uffd.move", Userfaultfd.MOVE, VA, LEN, TO),
+
+    // Only unchecked programs make these.
+    UFFD_POISON("uffd.poison", Rule.UNDEFINED, VA, LEN),
+    UFFD_CLOSE("uffd.close", Rule.UNDEFINED),
+    FILE_RESIZE("file.resize", Rule.UNDEFINED, OFF),
+    FILE_SEAL("file.seal", Rule.UNDEFINED),
+    REMAP_FILE_PAGES("remap-file-pages", Rule.UNDEFINED, VA, LEN, OFF),
 
     // No process may notice any of the following, whatever they return.
     PAGEOUT("madvise.pageout", Rule.INVISIBLE, VA, LEN),
@@ -136,6 +165,10 @@ public enum CallType {
     /** Sets the folio order for later page faults. */
     THP("thp", Rule.INVISIBLE, ORDER, SMALLER),
     ZSWAP("zswap", Rule.INVISIBLE, Arg.ZSWAP),
+    /** Changes a setting from its default, or back. */
+    TUNE("tune", Rule.INVISIBLE, Arg.KNOB),
+    /** Forks children that do nothing, and kills them when all exist. */
+    FORK_IDLE("fork.idle", Rule.INVISIBLE, Arg.COUNT),
     KHUGEPAGED("khugepaged", Rule.INVISIBLE),
     COMPACT("compact", Rule.INVISIBLE),
     /** Runs the shrinkers, among them those of deferred splits and of zswap. */

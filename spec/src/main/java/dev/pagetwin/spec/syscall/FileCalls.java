@@ -29,6 +29,8 @@ final class FileCalls {
 
     static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read);
 
+    static final Rule SPLICE = Rule.observing(Rule::notHugetlb, FileCalls::read);
+
     static final Rule WRITE = Rule.observing(
             Rule::notHugetlb,
             (memory, call, seen) ->

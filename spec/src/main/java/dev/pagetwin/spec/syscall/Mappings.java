@@ -24,13 +24,29 @@ final class Mappings {
     /** Moves pages with their data and tags, or grows in place ({@code move_vma}, {@code move_page_tables}). */
     static final Rule MREMAP = Rule.changing(Mappings::remappable, Mappings::remap);
 
+    /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
+    static final Rule MUNMAP_ALL = Rule.changing(
+            (memory, call) -> !call.has(Arg.FAIL_NTH),
+            (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE));
+
+    /** Moves the rest of a wide VMA far away and back, which moves whole page tables ({@code move_normal_pud}). */
+    static final Rule DETOUR = Rule.changing(
+            (memory, call) -> memory.all(
+                            new Range(call.mm(), call.va(), memory.pages() - call.va()),
+                            vma -> vma.mapped() && !vma.registered())
+                    && !call.has(Arg.FAIL_NTH),
+            Rule.NO_EFFECT);
+
     private Mappings() {}
 
     private static boolean mappable(Memory memory, Call call) {
         Vma vma = vma(call);
         return !(vma.has(Flag.MTE) && memory.onDisk(vma))
                 && !(vma.has(Flag.DROPPABLE) && memory.hugetlb())
-                && (vma.fileBacked() || !call.has(Arg.OFF));
+                && (vma.fileBacked() || !call.has(Arg.OFF))
+                && (!call.has(Arg.WIDE) || call.range().end() == memory.pages() && !call.has(Arg.POPULATE))
+                && !call.has(Arg.GROWSDOWN)
+                && !call.has(Arg.DEVICE);
     }
 
     private static Vma vma(Call call) {

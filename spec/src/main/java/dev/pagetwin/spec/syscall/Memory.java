@@ -52,6 +52,11 @@ public final class Memory {
         return setup.has(Arg.HUGETLB);
     }
 
+    /** See {@link Arg#UNCHECKED}. The VMAs of such a program are only a guess. */
+    public boolean unchecked() {
+        return setup.has(Arg.UNCHECKED);
+    }
+
     public boolean alive(int mm) {
         return !processes.get(mm).isEmpty();
     }
@@ -73,6 +78,11 @@ public final class Memory {
 
     /** Whether the specification says what this call does in this state. It depends only on the VMAs. */
     public boolean defines(Call call) {
+        return fits(call) && call.type().rule().guard().test(this, call);
+    }
+
+    /** Whether the caller exists, and the arguments are within their bounds. */
+    boolean fits(Call call) {
         for (Arg arg : call.type().args()) {
             if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
                 return false;
@@ -81,8 +91,7 @@ public final class Memory {
         return alive(call.mm())
                 && Math.max(call.range().end(), call.destination().end()) <= pages()
                 && call.get(Arg.OFF) + call.len() <= pages()
-                && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES
-                && call.type().rule().guard().test(this, call);
+                && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
     }
 
     boolean onDisk(Vma vma) {

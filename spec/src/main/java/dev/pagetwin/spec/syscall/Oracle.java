@@ -28,6 +28,12 @@ public record Oracle(List<Memory> states) {
      * @throws Violation if no state and no order of the calls explains them
      */
     public Oracle after(Step step, List<Observation> seen) throws Violation {
+        if (memory().unchecked()) {
+            if (step.first().type() == CallType.MUNMAP_ALL) {
+                Rule.returns(0, memory(), seen.get(0));
+            }
+            return this;
+        }
         List<Memory> next = new ArrayList<>();
         List<Violation> violations = new ArrayList<>();
         for (Memory state : states) {

@@ -38,9 +38,11 @@ record Page(Vma vma, Set<Value> values) {
 
     /** Without userfaultfd, as after fork and mremap when their events were not asked for. */
     Page unregistered() {
+        // Only a VMA that is in the mode for write protection has its PTE bits cleared for certain.
         return with(Vma.Flag.UFFD_MISSING, false)
                 .with(Vma.Flag.UFFD_WP, false)
                 .with(Vma.Flag.UFFD_MINOR, false)
-                .map(value -> value.protect(false));
+                .map(value -> value.protect(false))
+                .or(vma.has(Vma.Flag.UFFD_WP) ? Set.of() : values);
     }
 }

@@ -31,6 +31,12 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(all.get(0), all.subList(1, all.size()));
     }
 
+    /** The inverse of {@link #steps()}. */
+    public static Program of(Call setup, List<Step> steps) {
+        return new Program(
+                setup, steps.stream().flatMap(step -> step.calls().stream()).toList());
+    }
+
     /** The calls, with those of each race grouped. */
     public List<Step> steps() {
         List<Step> steps = new ArrayList<>();

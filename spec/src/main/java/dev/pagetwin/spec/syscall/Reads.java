@@ -17,6 +17,9 @@ final class Reads {
     /** A load instruction, or {@code process_vm_readv}. */
     static final Rule LOAD = Rule.observing(Rule.ALWAYS, reading(Field.DATA));
 
+    /** Through {@code /proc/self/mem} ({@code __access_remote_vm}). */
+    static final Rule MEM_READ = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), reading(Field.DATA));
+
     static final Rule LDG = Rule.observing(Rule.ALWAYS, reading(Field.TAG));
 
     /** {@code PTRACE_PEEKMTETAGS} ({@code __access_remote_tags}). */

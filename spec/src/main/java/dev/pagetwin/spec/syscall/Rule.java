@@ -27,6 +27,8 @@ record Rule(BiPredicate<Memory, Call> guard, Judge judge, BiFunction<Memory, Cal
 
     static final Rule NEVER = changing(ALWAYS.negate(), NO_EFFECT);
 
+    static final Rule UNDEFINED = changing(ALWAYS.negate(), NO_EFFECT);
+
     interface Judge {
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
     }

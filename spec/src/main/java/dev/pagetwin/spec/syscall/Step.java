@@ -19,7 +19,12 @@ public record Step(List<Call> calls) {
             EnumSet.of(CallType.SWAPOFF),
             EnumSet.of(CallType.THP),
             EnumSet.of(CallType.ZSWAP),
+            EnumSet.of(CallType.TUNE, CallType.KSM),
             EnumSet.of(CallType.HOLD));
+
+    /** Even an unchecked program cannot make these unless they are defined. */
+    private static final Set<CallType> GUARDED =
+            EnumSet.of(CallType.SETUP, CallType.FORK, CallType.DMA, CallType.SPLIT, CallType.MUNMAP_ALL);
 
     /** The calls whose result tells which pages were empty. */
     private static final Set<CallType> FILLS = EnumSet.of(CallType.UFFD_COPY, CallType.UFFD_ZERO, CallType.UFFD_MOVE);
@@ -44,7 +49,9 @@ public record Step(List<Call> calls) {
     public @Nullable Memory predict(Memory before) {
         if (first().get(Arg.RACE) != calls.size() - 1
                 || race() && !mayOverlap(before)
-                || first().has(Arg.KILL) && !killable()) {
+                || first().has(Arg.KILL) && !killable(before)
+                || !before.unchecked()
+                        && (before.setup().has(Arg.HANDLER) || before.setup().has(Arg.POOL))) {
             return null;
         }
         Memory after = null;
@@ -52,17 +59,25 @@ public record Step(List<Call> calls) {
             Memory memory = before;
             for (int index : order) {
                 Call call = calls.get(index);
-                if (!memory.defines(call)) {
+                if (memory.defines(call) || tolerated(memory, call) && call.has(Arg.KILL)) {
+                    memory = effect(memory, call);
+                } else if (!tolerated(memory, call)) {
                     return null;
                 }
-                memory = effect(memory, call);
             }
-            if (after != null && !after.sameVmas(memory)) {
+            if (after != null && !before.unchecked() && !after.sameVmas(memory)) {
                 return null;
             }
             after = memory;
         }
         return after;
+    }
+
+    private static boolean tolerated(Memory memory, Call call) {
+        return memory.unchecked()
+                && memory.fits(call)
+                && !GUARDED.contains(call.type())
+                && !(call.has(Arg.WIDE) && call.has(Arg.POPULATE));
     }
 
     static Memory effect(Memory memory, Call call) {
@@ -86,29 +101,38 @@ public record Step(List<Call> calls) {
     }
 
     /** A killed call reports nothing, so it must be one that other processes cannot notice. */
-    private boolean killable() {
+    private boolean killable(Memory before) {
         return !race()
                 && switch (first().type()) {
                     case READ, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE, PIN ->
                         true;
-                    case THP, ZSWAP, KSM -> false;
-                    default -> first().type().invisible();
+                    case THP, ZSWAP, KSM, TUNE, FORK, FORK_IDLE, PTRACE_PEEK, PTRACE_POKE, MUNMAP_ALL -> false;
+                    default -> first().type().invisible() || before.unchecked();
                 };
     }
 
     private boolean mayOverlap(Memory before) {
         int mm = calls.get(1).mm();
         return before.alive(mm)
-                && (first().type().access() || first().type().invisible() || orderedByOnePage())
-                && calls.stream().allMatch(Step::atomicPerPage)
+                && calls.stream().noneMatch(call -> call.type() == CallType.MUNMAP_ALL)
                 && calls.stream()
                         .skip(1)
                         .allMatch(call -> call.mm() == mm
                                 && call.type() != CallType.EXIT
                                 && !call.has(Arg.RACE)
                                 && !call.has(Arg.KILL)
-                                && !disturbs(first(), call)
-                                && !disturbs(call, first()));
+                                && !excludes(call))
+                && (before.unchecked() || linearizable());
+    }
+
+    private boolean excludes(Call other) {
+        return EXCLUSIVE.stream().anyMatch(group -> group.contains(first().type()) && group.contains(other.type()));
+    }
+
+    private boolean linearizable() {
+        return (first().type().access() || first().type().invisible() || orderedByOnePage())
+                && calls.stream().allMatch(Step::atomicPerPage)
+                && calls.stream().skip(1).noneMatch(call -> disturbs(first(), call) || disturbs(call, first()));
     }
 
     /**
@@ -135,11 +159,15 @@ public record Step(List<Call> calls) {
 
     /** Whether one call passes through a state that the other could see, and that no order of the two explains. */
     private static boolean disturbs(Call call, Call other) {
-        if (EXCLUSIVE.stream().anyMatch(group -> group.contains(call.type()) && group.contains(other.type()))) {
-            return true;
-        }
         if (other.type().invisible()) {
             return false;
+        }
+        if (call.type() == CallType.DETOUR) {
+            return call.mm() == other.mm();
+        }
+        // A pipe holds the page itself, so it shows what is written after the page has left the file.
+        if (call.type() == CallType.FILE_SPLICE) {
+            return true;
         }
 
         // A page is zapped before it gets its guard marker, and reads as new in between.

@@ -11,11 +11,15 @@ final class Userfaultfd {
             Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, any -> Content.COPIED);
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
 
+    /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */
     static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, (memory, call) -> {
         String mode = Arg.MODE.text(call.get(Arg.MODE));
         return memory.update(
                 call.range(),
-                page -> page.with(Flag.UFFD_MISSING, mode.contains("missing"))
+                page -> (mode.contains("wp")
+                                ? page
+                                : page.or(page.unregistered().values()))
+                        .with(Flag.UFFD_MISSING, mode.contains("missing"))
                         .with(Flag.UFFD_WP, mode.contains("wp"))
                         .with(Flag.UFFD_MINOR, mode.contains("minor")));
     });
@@ -65,7 +69,6 @@ final class Userfaultfd {
         return memory.all(
                 call.range(),
                 vma -> vma.mapped()
-                        && !vma.registered()
                         && !vma.has(Flag.DROPPABLE)
                         && !vma.has(Flag.GUARD)
                         && !memory.onDisk(vma)

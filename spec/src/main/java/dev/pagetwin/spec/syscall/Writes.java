@@ -12,6 +12,9 @@ final class Writes {
     /** Store instructions, or {@code process_vm_writev}. */
     static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
 
+    /** Through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
+    static final Rule MEM_WRITE = Rule.observing(Rule.every(vma -> vma.permits(Flag.WRITE)), Writes::write);
+
     static final Rule STG = Rule.observing(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)), Writes::write);
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */

@@ -17,6 +17,8 @@ import picocli.CommandLine;
             TagsCommand.class,
             LargeCommand.class,
             InjectCommand.class,
+            SwitchesCommand.class,
+            CoverageCommand.class,
             SourcesCommand.class,
             CompletionCommand.class,
             ManCommand.class

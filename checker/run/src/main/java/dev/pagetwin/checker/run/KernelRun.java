@@ -77,7 +77,7 @@ final class KernelRun {
             kernel = Capabilities.probe(runner);
             if (summary.testable(kernel)) {
                 Campaign campaign = new Campaign(
-                        target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base());
+                        target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base(), true);
                 run = new KernelRun(target, context, runner, campaign, summary);
                 command.accept(run);
             }
@@ -133,7 +133,7 @@ final class KernelRun {
         Long steps = context.budget().steps();
         long calls = steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE;
         KernelMonitor monitor = new KernelMonitor(context, failures, calls);
-        Search.Result search = search(campaign, calls, monitor);
+        Search.Result search = search(Search.Result.initial(List.of()), calls, monitor);
         if (context.budget().equals(Budget.DEFAULT)
                 && !monitor.enough()
                 && regressions.isEmpty()
@@ -142,9 +142,7 @@ final class KernelRun {
                 && incomplete.test(runner.coverage())) {
             summary.line("extended", "the search was doubled for hunks that it had not reached");
             monitor.restart();
-            Campaign next = new Campaign(
-                    campaign.vm(), campaign.kernel(), campaign.seed() + 1, campaign.baseline(), campaign.base());
-            search = Search.Result.merge(List.of(search, search(next, calls, monitor)));
+            search = search(search, 2 * calls, monitor);
         }
         search.errors().stream().distinct().forEach(error -> summary.add(guestError(error, context)));
         if (search.errors().isEmpty() && context.stop().requested()) {
@@ -164,10 +162,14 @@ final class KernelRun {
         monitor.unshrunk().forEach(summary::unshrunk);
     }
 
-    private Search.Result search(Campaign part, long calls, Search.Monitor monitor) {
+    private Search.Result search(Search.Result start, long calls, Search.Monitor monitor) {
         Integer threads = context.threads();
         Search.Result result = Search.run(
-                part, calls, threads == null ? Runtime.getRuntime().availableProcessors() : threads, monitor);
+                campaign,
+                start,
+                calls,
+                new Search.Threads(threads == null ? Runtime.getRuntime().availableProcessors() : threads),
+                monitor);
         runner.coverage().or(result.coverage());
         return result;
     }
@@ -198,7 +200,7 @@ final class KernelRun {
         }
         runner.close();
         KernelMonitor monitor = new KernelMonitor(context, failures, DEFAULT_CALLS);
-        Search.Result search = search(campaign, DEFAULT_CALLS, monitor);
+        Search.Result search = search(Search.Result.initial(List.of()), DEFAULT_CALLS, monitor);
         monitor.discardAll();
         search.errors().forEach(error -> summary.add(guestError(error, context)));
         search.bugs().forEach(bug -> found.add(bug.finding()));
@@ -342,7 +344,7 @@ final class KernelRun {
         if (failure != null) {
             return new StepReplay.Result(Verdict.FAIL, failure.text(), new Finding(outcome.program(), failure));
         }
-        if (cex.finding().failure().title().startsWith("leaked kmalloc") && !kernel.countsSlabs()) {
+        if (cex.finding().failure().title().endsWith(" objects") && !kernel.countsSlabs()) {
             return skip(KernelSummary.NO_SLABS);
         }
         return abandoned == null

@@ -133,8 +133,18 @@ final class KernelSummary {
                 done.get("vmstat pswpin"),
                 done.get("vmstat zswpout"),
                 done.get("vmstat pgmigrate_success"));
-        counts("stress", "%,d races, %,d injected failures", done.get("races"), done.get("injected failures"));
-        counts("checks", "%,d for leaks, %,d of contpte blocks", done.get("leak checks"), done.get("contpte checks"));
+        counts(
+                "stress",
+                "%,d races (%,d on two CPUs), %,d injected failures",
+                done.get("races"),
+                done.get("races on two CPUs"),
+                done.get("injected failures"));
+        counts(
+                "checks",
+                "%,d of results, %,d for leaks, %,d of contpte blocks",
+                done.get("calls") - done.get("calls unchecked"),
+                done.get("leak checks"),
+                done.get("contpte checks"));
         List<String> known = search.bugs().stream()
                 .filter(Bug::known)
                 .map(bug -> bug.signature().title())
@@ -169,6 +179,10 @@ final class KernelSummary {
                 reasons.put("swap=" + device, unreached);
             }
         }
+        if (done.get("races on two CPUs") == 0) {
+            reasons.put("races on two CPUs", unreached);
+        }
+        done.group("muted ").keySet().forEach(title -> reasons.put(title, "a known leak hid it for part of the run"));
         if (done.get("boots without zswap") == 0) {
             reasons.put("a boot without zswap", unreached);
         }

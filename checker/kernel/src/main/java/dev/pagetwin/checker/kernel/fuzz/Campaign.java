@@ -9,10 +9,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param baseline the signatures of known bugs. With a base kernel they only excuse failures that cannot be reproduced.
  * @param base the kernel without the patch under test, or null: a failure that it has too is known
+ * @param guided false only to measure what the corpus is worth
  */
 public record Campaign(
         VmConfig vm,
         Capabilities kernel,
         long seed,
         List<Signature> baseline,
-        @Nullable VmConfig base) {}
+        @Nullable VmConfig base,
+        boolean guided) {}

@@ -27,10 +27,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
     public static Capabilities probe(Runner runner) {
         String release =
                 runner.guest().read("/proc/sys/kernel/osrelease").text().strip();
-        boolean countsSlabs = runner.guest()
-                .read("/sys/kernel/slab/kmalloc-128/red_zone")
-                .text()
-                .startsWith("1");
+        boolean countsSlabs = runner.guest().read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found =
                 new Capabilities(release, runner.guest().pageSize(), new EnumMap<>(Feature.class), countsSlabs);
         for (Feature feature : Feature.values()) {

@@ -1,48 +1,69 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
-import java.util.stream.IntStream;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.stream.Stream;
 
-/** The programs that reached new kernel code, each cut down to end with the call that did. */
-final class Corpus {
-    private final BitSet marks;
-    private final BitSet reached = new BitSet();
-    private final List<Program> programs = new ArrayList<>();
-    private final List<Program> marked = new ArrayList<>();
+/**
+ * The programs that reached new kernel code.
+ *
+ * @param entries those that did so on this kernel
+ * @param imported those of earlier runs, perhaps on other kernels, that have not run here yet
+ */
+public record Corpus(List<Entry> entries, List<Program> imported) {
+    public static final Corpus EMPTY = new Corpus(List.of(), List.of());
 
-    /** Programs that reach {@code marks} are picked most. */
-    Corpus(BitSet marks) {
-        this.marks = marks;
-    }
+    private static final int MAX_EXPORTED = 2000;
 
-    void learn(Outcome outcome) {
-        for (int call = 1; call <= outcome.judged(); call++) {
-            int[] fresh = outcome.trace()
-                    .translated(call)
-                    .filter(instruction -> !reached.get(instruction))
-                    .toArray();
-            IntStream.of(fresh).forEach(reached::set);
-            if (fresh.length > 0 && outcome.failure() == null) {
-                Call last = outcome.program().calls().get(call - 1);
-                Program prefix = Slice.through(outcome.program(), call);
-                boolean local = last.type().takes(Arg.VA) && !last.type().takes(Arg.TO);
-                (IntStream.of(fresh).anyMatch(marks::get) ? marked : programs)
-                        .add(local ? Slice.of(prefix, last.range()) : prefix);
+    /**
+     * A program whose last step was the first to run some instructions.
+     *
+     * @param instructions a few of those
+     * @param attention grows when another program runs them too, and with the work spent on this one
+     * @param trimmed whether the calls that it does not need have been looked for
+     */
+    public record Entry(Program program, List<Integer> instructions, int attention, boolean trimmed) {
+        boolean reachedBy(Outcome outcome) {
+            for (int instruction : instructions) {
+                if (!outcome.trace().coverage().get(instruction)) {
+                    return false;
+                }
             }
+            return true;
         }
-        reached.or(outcome.trace().coverage());
+
+        Entry attended(int more) {
+            return new Entry(program, instructions, attention + more, trimmed);
+        }
     }
 
-    /** Code that was reached late is hard to reach, so recent programs are preferred. */
-    @Nullable
-    Program pick(Dice dice) {
-        List<Program> from = marked.isEmpty() || dice.oneIn(3) ? programs : marked;
-        return from.isEmpty() ? null : from.get(from.size() - dice.logarithmic(from.size()));
+    /** One of {@code shares} disjoint parts. */
+    Corpus share(int index, int shares) {
+        return new Corpus(deal(entries, index, shares), deal(imported, index, shares));
+    }
+
+    private static <T> List<T> deal(List<T> all, int index, int shares) {
+        List<T> hand = new ArrayList<>();
+        for (int i = index; i < all.size(); i += shares) {
+            hand.add(all.get(i));
+        }
+        return hand;
+    }
+
+    Corpus plus(Corpus other) {
+        return new Corpus(
+                Stream.concat(entries.stream(), other.entries.stream()).toList(),
+                Stream.concat(imported.stream(), other.imported.stream()).toList());
+    }
+
+    /** The programs for a later run. The shortest come first, since it may not have the time for all. */
+    public List<Program> exported() {
+        return Stream.concat(entries.stream().map(Entry::program), imported.stream())
+                .distinct()
+                .sorted(Comparator.comparing(program -> program.calls().size()))
+                .limit(MAX_EXPORTED)
+                .toList();
     }
 }

@@ -16,10 +16,12 @@ final class Crashes {
     private static final int MAX_LINES = 60;
     private static final Pattern REPORT = Pattern.compile(
             "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:"
-                    + "|\\w+: (?:Bad|Unused) swap|page dumped because: VM_).*)$",
+                    + "|vmstat_refresh: |\\w+: (?:Bad|Unused) swap|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
+
+    private static final Pattern ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
 
     private Crashes() {}
 
@@ -46,12 +48,7 @@ final class Crashes {
                 : "a call sleeps forever";
         // The innermost function of a loop differs from sample to sample; the system call does not.
         return new Failure(
-                Failure.Source.CRASH,
-                "stall" + in(Pattern.compile("__arm64_sys_(\\w+)"), stack),
-                call,
-                message,
-                stack,
-                null);
+                Failure.Source.CRASH, "stall" + in(spins ? ENTRY : FUNCTION, stack), call, message, stack, null);
     }
 
     private static String title(String line, String text) {
@@ -61,7 +58,7 @@ final class Crashes {
         if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
             return (line.contains("BUG") ? "BUG" : "oops") + in(PC, text);
         }
-        return line.replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+        return line.replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x|-)?\\d| \\p{XDigit}{8}).*", "");
     }
 
     private static String in(Pattern function, String text) {

@@ -72,6 +72,11 @@ public record Failure(
                 };
     }
 
+    /** Whether the kernel only warned, and went on. */
+    boolean warning() {
+        return title.startsWith("WARNING in");
+    }
+
     private String subject() {
         return title.replaceAll("^(lost|wrong) |\\d+k?", "");
     }

@@ -18,6 +18,7 @@ public enum Feature {
             "swap on a loop device",
             "setup swap=loop; mmap",
             word(Arg.SWAP, "loop").or(word(Arg.SWAP, "tiny"))),
+    SWAP_FILE("swap on a file", "setup swap=file; mmap", word(Arg.SWAP, "file")),
     MTE("PROT_MTE", "mmap mte=yes", arg(Arg.MTE)),
     MTHP("mTHP", "setup order=2; mmap", use -> use.order(Arg.ORDER) < 0),
     THP("PMD-mapped THP", "setup order=PMD; mmap", use -> use.order(Arg.ORDER) > 0),
@@ -28,6 +29,7 @@ public enum Feature {
             "setup hugetlb=CONT; mmap mte=yes",
             arg(Arg.MTE).and(use -> use.setup().has(Arg.HUGETLB))),
     DISK("files on disk", "setup file=disk; mmap map=shared", arg(Arg.FILE)),
+    DEVICE("device memory (/dev/mem)", "setup unchecked=yes; mmap map=shared device=yes", arg(Arg.DEVICE)),
     DROPPABLE("MAP_DROPPABLE", "mmap map=droppable", word(Arg.MAP, "droppable")),
     GUARD(
             "guard regions",

@@ -24,6 +24,9 @@ import java.util.stream.IntStream;
 final class Generator {
     private static final CallType[] TYPES = CallType.values();
     private static final int MAX_ACCESS = 32;
+    /** In a range of PMDs, where longer accesses would only cost time. */
+    private static final int MAX_ACCESS_IF_LARGE = 4;
+
     private static final int CALLS_PER_LIFE_CYCLE = 40;
 
     private final Capabilities kernel;
@@ -35,22 +38,35 @@ final class Generator {
     private final boolean fewValues;
     private final boolean singleAccesses;
     private final int wholeFoliosInEight;
+    private final int maxAccess;
+    private final boolean wide;
     private final BitSet touched = new BitSet();
     private Memory memory;
     private Range focus = new Range(0, 0, 1);
 
-    /** With {@code singleAccesses}, most accesses are one instruction, so that they can take part in races. */
-    Generator(Capabilities kernel, Dice dice, Call setup, boolean singleAccesses) {
+    /**
+     * @param model gives the setup, and what its calls use is used often; they are not added
+     * @param singleAccesses whether most accesses are one instruction, so that they can take part in races
+     */
+    Generator(Capabilities kernel, Dice dice, Program model, boolean singleAccesses) {
+        Call setup = model.setup();
         this.kernel = kernel;
         this.dice = dice;
         this.singleAccesses = singleAccesses;
         this.memory = Memory.initial(setup);
-        int files = setup.has(Arg.FILE) ? 40 : dice.of(0, 0, 0, 2, 6, 40);
+        this.maxAccess = setup.get(Arg.PAGES) > 8 * MAX_ACCESS ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
+        this.wide = model.uses(Arg.WIDE) || dice.oneIn(setup.has(Arg.HUGETLB) ? 4 : 10);
+        int files = setup.has(Arg.FILE) ? 40 : model.uses(Arg.MAP) ? 6 : dice.of(0, 0, 0, 2, 6, 40, 40);
         this.backings = new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
-        this.taggedInFour = dice.of(4, 4, 4, 2, 1, 0, 0);
+        this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
-        this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(2, 5, 7) : 0;
+        this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         this.weights = Weights.draw(dice, setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses);
+        weights[CallType.DETOUR.ordinal()] = wide ? 40 : 0;
+    }
+
+    int size() {
+        return calls.size();
     }
 
     /** Appends about this many calls. */
@@ -58,16 +74,26 @@ final class Generator {
         int wanted = calls.size() + count;
         for (int attempt = 0; attempt < 20 * count && calls.size() < wanted; attempt++) {
             if (calls.isEmpty()) {
-                add(draw(CallType.MMAP)
-                        .with(Arg.VA, 0)
-                        .with(Arg.OFF, 0)
-                        .with(Arg.LEN, memory.pages())
-                        .with(Arg.PROT, "rw"));
-            } else if (dice.oneIn(CALLS_PER_LIFE_CYCLE)) {
+                add(redraw(CallType.MMAP, new Range(0, 0, memory.pages())).with(Arg.PROT, "rw"));
+            } else if (dice.oneIn(CALLS_PER_LIFE_CYCLE / (maxAccess < MAX_ACCESS ? 6 : 1))) {
                 lifeCycle();
+            } else if (singleAccesses && dice.oneIn(3)) {
+                contend();
             } else {
                 propose(draw(TYPES[dice.weighted(weights)]));
             }
+        }
+        return this;
+    }
+
+    /** Appends a few calls of one process on a page of the last call, which can become the second thread of a race. */
+    Generator contend() {
+        int mm = process(3);
+        Range page = new Range(mm, focus.va() + dice.below(Math.min(focus.len(), maxAccess)), 1);
+        Range all = dice.oneIn(4) ? new Range(mm, 0, memory.pages()) : new Range(mm, focus.va(), focus.len());
+        for (int left = dice.of(1, 2, 3, 4); left > 0 && memory.alive(mm); left--) {
+            CallType type = TYPES[dice.weighted(weights)];
+            add(redraw(type, type.access() || !type.takes(Arg.LEN) || dice.oneIn(3) ? page : all));
         }
         return this;
     }
@@ -79,25 +105,70 @@ final class Generator {
     private void lifeCycle() {
         int len = Math.min(1 << memory.setup().get(Arg.ORDER), memory.pages());
         Range folio = new Range(draw(CallType.LOAD).mm(), dice.below(memory.pages() / len) * len, len);
-        Range accessed = new Range(folio.mm(), folio.va(), Math.min(len, MAX_ACCESS));
+        Range accessed = new Range(folio.mm(), folio.va(), Math.min(len, maxAccess));
         add(redraw(CallType.MMAP, folio).with(Arg.PROT, "rw"));
-        add(redraw(CallType.STORE, accessed));
-        if (dice.oneIn(2) || !add(on(CallType.FREE, folio))) {
-            add(on(CallType.PAGEOUT, folio));
+        add(on(CallType.REMOVE, folio));
+        if (dice.oneIn(memory.vma(folio.mm(), folio.va()).fileBacked() ? 2 : 6)) {
+            disturb(folio, accessed, dice.of(0, 0, 1, 2));
             add(on(CallType.LOAD, folio));
+        } else {
+            add(redraw(CallType.STORE, accessed));
+            if (len <= MAX_ACCESS && dice.oneIn(2) || !add(on(CallType.FREE, folio))) {
+                add(on(CallType.PAGEOUT, folio));
+                disturb(folio, accessed, dice.of(0, 0, 1));
+                add(on(CallType.LOAD, folio));
+            }
         }
-        add(redraw(dice.oneIn(3) ? CallType.STG : CallType.STORE, accessed.page(dice.below(accessed.len()))));
-        for (int left = dice.of(1, 1, 2), attempt = 0;
-                left > 0 && attempt < 20 && memory.alive(folio.mm());
-                attempt++) {
+        disturb(folio, accessed, dice.of(0, 1));
+        if (memory.alive(folio.mm())) {
+            Range page = accessed.page(dice.below(accessed.len()));
+            if (!dice.oneIn(3) || !add(redraw(CallType.STG, page))) {
+                add(redraw(CallType.STORE, page));
+            }
+        }
+        disturb(folio, accessed, dice.of(0, 1, 1, 2));
+        evict(folio);
+        add(on(CallType.READ, accessed));
+    }
+
+    /** Appends calls that are not accesses. */
+    private void disturb(Range folio, Range accessed, int count) {
+        for (int left = count, attempt = 0; left > 0 && attempt < 20 && memory.alive(folio.mm()); attempt++) {
             CallType type = TYPES[dice.weighted(weights)];
             if (!type.access()) {
-                propose(redraw(type, dice.oneIn(3) ? folio : accessed.page(dice.below(accessed.len()))));
+                propose(redraw(
+                        type,
+                        type == CallType.COLLAPSE || dice.oneIn(2)
+                                ? folio
+                                : accessed.page(dice.below(accessed.len()))));
                 left--;
             }
         }
-        add(on(CallType.PAGEOUT, folio));
-        add(on(CallType.READ, accessed));
+    }
+
+    /** {@code MADV_PAGEOUT} only sees what is mapped. */
+    private void evict(Range range) {
+        if (memory.alive(range.mm()) && !memory.hugetlb()) {
+            if (memory.vma(range.mm(), range.va()).fileBacked()) {
+                add(on(CallType.POPULATE_READ, range));
+            }
+            add(on(CallType.PAGEOUT, range));
+        }
+    }
+
+    /** Appends a race as it is, if that is possible. */
+    void add(Step step) {
+        Memory after = step.race() && kernel.lacks(new Program(memory.setup(), step.calls())) == null
+                ? step.predict(memory)
+                : null;
+        if (after == null) {
+            step.calls()
+                    .forEach(call ->
+                            add(call.has(Arg.RACE) ? call.with(Arg.RACE, 0).with(Arg.DELAY, 0) : call));
+        } else {
+            memory = after;
+            step.calls().forEach(this::append);
+        }
     }
 
     /** Appends a call if it is defined and supported, and leaves a process alive. */
@@ -107,34 +178,42 @@ final class Generator {
             return false;
         }
         // A wrong tag should show as that, and not as a wrong tag check.
-        if (call.type() == CallType.CHECKED_LOAD) {
-            calls.add(call.as(CallType.LDG));
+        Call ldg = call.type() == CallType.CHECKED_LOAD ? call.as(CallType.LDG).with(Arg.KILL, false) : null;
+        if (ldg != null && (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg))) {
+            calls.add(ldg);
         }
         memory = after;
-        calls.add(call);
-        if (call.type().takes(Arg.VA)) {
-            focus = call.type().takes(Arg.TO) && !dice.oneIn(4) ? call.destination() : call.range();
-            touched.set(focus.va(), Math.min(focus.end(), focus.va() + MAX_ACCESS));
-        }
+        append(call);
         return true;
     }
 
-    /** Appends a call. One time in {@code odds} each, it is dropped, gets other arguments, or follows random calls. */
-    void vary(Call call, int odds) {
+    private void append(Call call) {
+        calls.add(call);
+        if (call.type().takes(Arg.VA)) {
+            focus = call.type().takes(Arg.TO) && !dice.oneIn(4) ? call.destination() : call.range();
+            touched.set(focus.va(), Math.min(focus.end(), focus.va() + maxAccess));
+        }
+    }
+
+    /** Appends a step. One time in {@code odds} each, it is dropped, gets other arguments, or follows random calls. */
+    void vary(Step step, int odds) {
+        Call call = step.first();
         switch (memory.alive(call.mm()) ? dice.below(odds) : 0) {
             case 0 -> {}
-            case 1 -> propose(dice.oneIn(2) ? draw(call.type()) : redraw(call.type(), call.range()));
-            case 2 -> extend(dice.logarithmic(3)).add(call);
-            default -> add(call);
+            case 1 -> propose(dice.oneIn(3) ? draw(call.type()) : redraw(call.type(), call.range()));
+            case 2 -> extend(dice.logarithmic(3)).add(step);
+            default -> add(step);
         }
     }
 
     /** The program, at whose end every process reads back what it has. */
     Program finish() {
-        if (memory.pages() <= 4 * MAX_ACCESS) {
-            touched.set(0, memory.pages());
+        if (memory.unchecked()) {
+            touched.clear();
+        } else if (dice.oneIn(maxAccess < MAX_ACCESS ? 6 : 2)) {
+            evict(focus);
         }
-        boolean locks = calls.stream().anyMatch(call -> call.type() == CallType.MLOCK);
+        boolean counted = memory.hugetlb() || calls.stream().anyMatch(call -> call.type() == CallType.MLOCK);
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             for (int va = 0, end; memory.alive(mm) && va < memory.pages(); va = end + 1) {
                 end = va;
@@ -145,8 +224,9 @@ final class Generator {
                 }
                 add(on(CallType.READ, new Range(mm, va, end - va)));
             }
-            if (locks) {
-                add(Call.of(CallType.VMLCK).with(Arg.MM, mm));
+            if (counted) {
+                add(Call.of(memory.unchecked() || memory.hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK)
+                        .with(Arg.MM, mm));
             }
         }
         return new Program(memory.setup(), calls);
@@ -171,7 +251,8 @@ final class Generator {
                     userfault(call, call.destination(), dice.oneIn(4) ? "wp" : "missing");
                 }
             }
-            case UFFD_COPY, UFFD_ZERO -> userfault(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
+            case UFFD_COPY, UFFD_ZERO, UFFD_POISON ->
+                userfault(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
             case UFFD_CONTINUE -> userfault(call, call.range(), "minor");
             case UFFD_PROTECT -> {
                 add(on(CallType.UFFD_REGISTER, call.range()).with(Arg.MODE, "wp"));
@@ -229,15 +310,20 @@ final class Generator {
         return Call.of(type).with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
-    private Call draw(CallType type) {
-        int mm = dice.oneIn(singleAccesses ? 6 : 12) ? dice.below(Memory.PROCESSES) : focus.mm();
+    /** The process of the last call, or one time in {@code odds} any. */
+    private int process(int odds) {
+        int mm = dice.oneIn(odds) ? dice.below(Memory.PROCESSES) : focus.mm();
         while (!memory.alive(mm)) {
             mm = dice.below(Memory.PROCESSES);
         }
+        return mm;
+    }
+
+    private Call draw(CallType type) {
+        int mm = process(singleAccesses ? 5 : 8);
         int len = length(type);
         boolean near = dice.below(8) < (singleAccesses ? 7 : 5);
-        int va =
-                near ? focus.va() + (len < focus.len() ? dice.below(Math.min(focus.len(), MAX_ACCESS)) : 0) : anyPage();
+        int va = near ? focus.va() + (len < focus.len() ? dice.below(Math.min(focus.len(), maxAccess)) : 0) : anyPage();
         Range range = new Range(mm, fit(va, len), len);
         boolean undoes = type == CallType.MUNLOCK || type == CallType.UFFD_UNREGISTER || type == CallType.GUARD_REMOVE;
         boolean wholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoes ? 2 : 8);
@@ -253,8 +339,9 @@ final class Generator {
         if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
             call = call.with(Arg.OFF, 0);
         }
-        boolean untaggable =
-                call.has(Arg.MAP) && memory.setup().has(Arg.FILE) || kernel.lacks(memory.setup(), call) != null;
+        boolean untaggable = call.has(Arg.DEVICE)
+                || call.has(Arg.MAP) && memory.setup().has(Arg.FILE)
+                || kernel.lacks(memory.setup(), call) != null;
         return untaggable ? call.with(Arg.MTE, false) : call;
     }
 
@@ -264,10 +351,10 @@ final class Generator {
             return 1;
         }
         int len = dice.of(1, 1, 1 + dice.below(4), Math.max(1, pages >> dice.below(3)));
-        if (dice.below(type.access() ? 24 : 8) < wholeFoliosInEight) {
+        if (type == CallType.COLLAPSE || dice.below(type.access() ? 24 : 8) < wholeFoliosInEight) {
             len = 1 << memory.setup().get(Arg.ORDER);
         }
-        return Math.min(len, type.access() || type == CallType.UFFD_COPY ? Math.min(pages, MAX_ACCESS) : pages);
+        return Math.min(len, type.access() || type == CallType.UFFD_COPY ? Math.min(pages, maxAccess) : pages);
     }
 
     /** In a large range, only pages near the ends of its halves are used, so that calls meet. */
@@ -292,6 +379,20 @@ final class Generator {
             case TO -> type == CallType.MREMAP && dice.oneIn(8) ? range.va() : fit(anyPage(), range.len());
             case GROW -> call.get(Arg.TO) == range.va() || dice.oneIn(8) ? dice.logarithmic(4) : 0;
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : dice.below(2);
+            case NORESERVE -> dice.oneIn(memory.unchecked() ? 3 : 20) ? 1 : 0;
+            case GROWSDOWN -> memory.unchecked() && !memory.hugetlb() && !call.has(Arg.MAP) && dice.oneIn(4) ? 1 : 0;
+            case DEVICE ->
+                memory.unchecked()
+                                && !memory.hugetlb()
+                                && call.has(Arg.MAP)
+                                && kernel.has(Feature.DEVICE)
+                                && memory.pages() <= 2 * MAX_ACCESS
+                                && dice.oneIn(4)
+                        ? 1
+                        : 0;
+            case WIDE ->
+                wide && range.end() == memory.pages() && !call.has(Arg.POPULATE) && !call.has(Arg.DEVICE) ? 1 : 0;
+            case COUNT -> dice.oneIn(6) ? 70 : dice.logarithmic(3);
             case PROT ->
                 type == CallType.MMAP || !vma.has(Vma.Flag.WRITE) ? dice.weighted(14, 1, 1) : dice.weighted(2, 4, 1);
             case MTE -> dice.below(type == CallType.MMAP ? 4 : 12) < taggedInFour ? 1 : 0;
@@ -312,7 +413,8 @@ final class Generator {
                         dice.below(memory.setup().get(arg) + 1));
             case SMALLER -> memory.setup().get(arg);
             case VIA -> dice.weighted(24, 8, 1);
-            case SWAP -> dice.oneIn(4) ? dice.below(arg.max()) : memory.setup().get(arg);
+            case SWAP ->
+                dice.oneIn(4) ? dice.of(0, 1, 2, arg.max()) : memory.setup().get(arg);
             default -> dice.below(arg.max() + 1);
         };
     }

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.fuzz;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Oracle;
 import dev.pagetwin.spec.syscall.Program;
@@ -28,8 +29,8 @@ public record Outcome(
     private static final int SIGKILL = 9;
     private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -12L /* ENOMEM */, -14L /* EFAULT */);
 
-    /** Judges observations and page tables. Another CPU could be in the middle of changing the latter, hence {@code cpus}. */
-    static Outcome judge(Program program, Trace trace, int pageSize, int cpus) {
+    /** Judges observations and page tables. */
+    static Outcome judge(Program program, Trace trace, int pageSize) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
             return new Outcome(program, trace, 0, null, "the kernel refused the setup");
@@ -54,6 +55,9 @@ public record Outcome(
                             null,
                             "the executor could not prepare " + call.type().text());
                 }
+                if (call.type() == CallType.FORK && completion.seen().result() < 0 && program.uses(Arg.UNCHECKED)) {
+                    return new Outcome(program, trace, judged, null, "fork failed");
+                }
                 seen.add(completion.seen());
             }
             try {
@@ -63,7 +67,7 @@ public record Outcome(
                         ? new Outcome(program, trace, judged, null, "a call failed for good after an injected failure")
                         : new Outcome(program, trace, judged, Failure.of(violation, first + violation.call()), null);
             }
-            long[] descriptors = cpus == 1 ? trace.pageTables(first) : null;
+            long[] descriptors = checksPageTables(program) ? trace.pageTables(first) : null;
             Failure failure = descriptors == null
                     ? null
                     : PageTables.check(
@@ -74,6 +78,11 @@ public record Outcome(
             judged += seen.size();
         }
         return new Outcome(program, trace, judged, null, null);
+    }
+
+    /** Another CPU could be in the middle of changing them. */
+    static boolean checksPageTables(Program program) {
+        return !program.setup().has(Arg.CPUS) && !program.setup().has(Arg.UNCHECKED);
     }
 
     private static boolean shortage(Program program, Violation.Mismatch mismatch) {

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 public final class Replayer {
     private static final int ATTEMPTS = 6;
     private static final int MAX_DELAYS = 200;
+    private static final int NEAR_DELAYS = 16;
 
     /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
     private static final int SWEEP_BUDGET = 12_000;
@@ -59,7 +60,7 @@ public final class Replayer {
         return passed;
     }
 
-    /** Each moment at which the undisturbed call drops a lock, and an even grid over its duration. */
+    /** The delays around the recorded one, each moment at which the undisturbed call drops a lock, and an even grid over its duration. */
     private static IntStream delays(Runner runner, Program program, int index) {
         Trace trace = runner.run(
                         program.with(index, call -> call.with(Arg.RACE, 0).with(Arg.KILL, 0))
@@ -70,8 +71,10 @@ public final class Replayer {
         int recorded = program.calls().get(index).get(Arg.DELAY);
         long duration =
                 Math.min(Arg.DELAY.max(), Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start()));
+        IntStream near = IntStream.rangeClosed(1, NEAR_DELAYS)
+                .flatMap(i -> IntStream.of(recorded + 4 * i * i, Math.max(0, recorded - 4 * i * i)));
         return IntStream.concat(
-                trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
+                IntStream.concat(near, trace.points(index + 1).stream().mapToInt(Trace.Point::delay)),
                 IntStream.range(0, MAX_DELAYS).map(i -> (int) (duration * i / MAX_DELAYS)));
     }
 

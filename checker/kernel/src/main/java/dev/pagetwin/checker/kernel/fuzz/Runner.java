@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.fuzz;
 import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -21,10 +22,13 @@ public final class Runner implements AutoCloseable {
     /** What a boot, a leak check and the start of a program cost, in calls. */
     private static final int BOOT_COST = 2000;
 
-    private static final int SETTLE_COST = 40;
-    private static final int START_COST = 15;
+    private static final int SETTLE_COST = 60;
+    private static final int START_COST = 5;
 
-    private final VmConfig config;
+    /** The instructions of an average call. */
+    private static final int CALL_INSTRUCTIONS = 40_000;
+
+    private VmConfig config;
     private final BitSet coverage = new BitSet();
     private final Set<String> reportedLeaks = new HashSet<>();
     private @Nullable Guest guest;
@@ -91,12 +95,25 @@ public final class Runner implements AutoCloseable {
         return run(program, false);
     }
 
+    /** Boots again if the guest has another number of CPUs. */
+    void useCpus(int cpus) {
+        if (cpus != config.cpus()) {
+            close();
+            config = config.withCpus(cpus);
+        }
+    }
+
+    static long cost(Trace trace) {
+        return START_COST + trace.instructions() / CALL_INSTRUCTIONS;
+    }
+
     Outcome run(Program program, boolean profile) {
+        useCpus(program.setup().get(Arg.CPUS));
         Guest running = guest();
         Trace trace = running.run(program, profile);
         settled = null;
-        cost += START_COST + program.calls().size();
-        Outcome outcome = Outcome.judge(program, trace, running.pageSize(), config.cpus());
+        cost += cost(trace);
+        Outcome outcome = Outcome.judge(program, trace, running.pageSize());
         boolean stopped = !running.alive()
                 && outcome.failure() == null
                 && outcome.judged() < program.calls().size();
@@ -115,6 +132,7 @@ public final class Runner implements AutoCloseable {
     }
 
     Outcome runCheckingLeaks(Program program, int repeats) {
+        useCpus(program.setup().get(Arg.CPUS));
         // Leaked tags stop adding up once their swap slots are used again, so start with a fresh swap device.
         resetSwap(program.setup());
         Usage before = usage();
@@ -150,10 +168,12 @@ public final class Runner implements AutoCloseable {
         boolean tags = gauge.equals("kmalloc-" + (tagBytes < 1024 ? tagBytes : tagBytes / 1024 + "k") + " objects");
         return Failure.of(
                 Failure.Source.LEAK,
-                Usage.title(gauge),
+                "leaked " + gauge,
                 0,
-                "each run leaves " + growth.get(gauge) + " more " + gauge
-                        + (tags ? ", the size of a page's saved tags" : ""));
+                "each run leaves " + growth.get(gauge)
+                        + Gauge.named(gauge, guest().pageSize())
+                                .map(Gauge::unit)
+                                .orElse("") + " more " + gauge + (tags ? ", the size of a page's saved tags" : ""));
     }
 
     /** Stops watching the gauge of a leak, which would otherwise start a search for the culprit at every check. */
@@ -169,7 +189,7 @@ public final class Runner implements AutoCloseable {
             cost += SETTLE_COST;
             checked(running.settle());
             usage = Usage.read(path -> checked(running.read(path)).text(), running.pageSize());
-            usage.gauges().keySet().removeIf(gauge -> reportedLeaks.contains(Usage.title(gauge)));
+            usage.gauges().keySet().removeIf(gauge -> reportedLeaks.contains("leaked " + gauge));
             settled = usage;
         }
         return usage;
@@ -188,7 +208,7 @@ public final class Runner implements AutoCloseable {
         Failure crash = Crashes.find(trace, call, this::symbolize);
         if (crash != null && trace.end() != Trace.End.STALLED) {
             // After anything worse than a warning, the kernel's state may be corrupt.
-            if (crash.title().startsWith("WARNING in") && guest != null && guest.alive()) {
+            if (crash.warning() && guest != null && guest.alive()) {
                 guest().rearmWarnings();
             } else {
                 close();

@@ -1,35 +1,74 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/** A random search on a kernel, with one guest for each thread. The same seed, calls and threads give the same result. */
+/**
+ * A coverage-guided search on a kernel. It runs in rounds: the corpus is dealt out to several sessions, and their results
+ * are added up. The same seed, corpus, calls and width give the same result on any engine.
+ */
 public final class Search {
-    /** Soft offline and fragmentation wear a guest out, so it is booted again after so many calls. */
-    private static final long CALLS_PER_BOOT = 125_000;
+    /** Soft offline and fragmentation wear a guest out, and the sessions should soon learn from each other. */
+    private static final long CALLS_PER_SESSION = 80_000;
 
-    private static final long MIN_CALLS_PER_BOOT = 10_000;
+    private static final long MIN_CALLS_PER_SESSION = 10_000;
+
+    /** The input of one {@link Session}: its share of the corpus, and the coverage and bugs of all earlier rounds. */
+    public record Task(int number, long calls, Corpus corpus, BitSet reached, List<Bug> bugs) {}
+
+    /** Runs sessions. */
+    public interface Engine {
+        /** The number of sessions that it can run at a time. */
+        int width();
+
+        /** Returns the results in the order of the tasks. */
+        List<Result> run(Campaign campaign, List<Task> tasks, Monitor monitor);
+    }
+
+    /** Runs each session in a thread of this process. */
+    public record Threads(int width) implements Engine {
+        @Override
+        public List<Result> run(Campaign campaign, List<Task> tasks, Monitor monitor) {
+            ExecutorService pool = Executors.newFixedThreadPool(width);
+            try {
+                List<CompletableFuture<Result>> results = tasks.stream()
+                        .map(task -> CompletableFuture.supplyAsync(() -> Session.run(campaign, task, monitor), pool))
+                        .toList();
+                CompletableFuture.allOf(results.toArray(new CompletableFuture<?>[0]))
+                        .join();
+                return results.stream().map(CompletableFuture::join).toList();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            } finally {
+                pool.shutdown();
+            }
+        }
+    }
 
     /** The surroundings of a search. Several threads call it. {@link #requested()} also ends shrinking. */
     public interface Monitor extends Stop {
         /** Whether to start no further program. */
         boolean enough();
 
+        /** Whether failures are shrunk and confirmed. A benchmark of the search has no use for that. */
+        default boolean shrinks() {
+            return true;
+        }
+
         /** A failure has been shrunk and classified. */
         default void found(Bug bug) {}
+
+        /** A round has ended. A search that starts from this result goes on as this one does. */
+        default void checkpoint(Result result) {}
 
         /** This much of the budget, in calls, was spent. */
         void advance(long calls);
@@ -44,10 +83,27 @@ public final class Search {
      * @param coverage the kernel instructions that ran, numbered as by {@link Trace#instruction}
      * @param errors failures of QEMU, each of which cut a boot short
      */
-    public record Result(List<Bug> bugs, Statistics statistics, BitSet coverage, List<String> errors) {
-        /** Adds results up. Of the bugs that one signature covers, the one with the shortest program stays. */
-        public static Result merge(Collection<Result> parts) {
-            Result all = new Result(new ArrayList<>(), new Statistics(), new BitSet(), new ArrayList<>());
+    public record Result(List<Bug> bugs, Statistics statistics, BitSet coverage, Corpus corpus, List<String> errors) {
+        /** The start of a search, with the programs of earlier ones. */
+        public static Result initial(List<Program> imported) {
+            return new Result(List.of(), new Statistics(), new BitSet(), new Corpus(List.of(), imported), List.of());
+        }
+
+        /** Task {@code index} of the next round. */
+        public Task task(int index, int width, long calls) {
+            return new Task(
+                    (int) statistics.get(Statistics.SESSIONS) + index,
+                    calls,
+                    corpus.share(index, width),
+                    coverage,
+                    bugs);
+        }
+
+        /** After a round. Of the bugs that one signature covers, the one with the shortest program stays. */
+        public Result plus(List<Result> round) {
+            List<Result> parts = Stream.concat(Stream.of(this), round.stream()).toList();
+            Corpus returned = round.stream().map(Result::corpus).reduce(Corpus.EMPTY, Corpus::plus);
+            Result all = new Result(new ArrayList<>(), new Statistics(), new BitSet(), returned, new ArrayList<>());
             for (Result part : parts) {
                 all.statistics.add(part.statistics);
                 all.coverage.or(part.coverage);
@@ -78,37 +134,23 @@ public final class Search {
     private Search() {}
 
     /**
-     * Searches until so many calls were judged, or the monitor says that it is enough.
+     * Goes on from {@code start} until so many calls were judged in all, or the monitor says that it is enough.
      *
      * @throws Runner.Crash if the kernel crashes with no program running
      */
-    public static Result run(Campaign campaign, long calls, int threads, Monitor monitor) {
-        long boots =
-                Math.max(Math.min(threads, calls / MIN_CALLS_PER_BOOT), 2 * (1 + (calls - 1) / (2 * CALLS_PER_BOOT)));
-        SortedMap<Integer, Result> results = Collections.synchronizedSortedMap(new TreeMap<>());
-        AtomicInteger next = new AtomicInteger();
-        Runnable worker = () -> {
-            for (int number = next.getAndIncrement();
-                    number < boots && !monitor.enough();
-                    number = next.getAndIncrement()) {
-                Result result = Session.run(campaign, number, 1 + (calls - 1) / boots, monitor);
-                results.put(number, result);
-                if (!result.errors().isEmpty()) {
-                    return;
-                }
+    public static Result run(Campaign campaign, Result start, long calls, Engine engine, Monitor monitor) {
+        Result result = start;
+        while (result.statistics.get(Statistics.SPENT) < calls && result.errors.isEmpty() && !monitor.enough()) {
+            long left = calls - result.statistics.get(Statistics.SPENT);
+            // At least one session with zswap, and one without.
+            int width = (int) Math.max(2, Math.min(engine.width(), left / MIN_CALLS_PER_SESSION));
+            List<Task> tasks = new ArrayList<>();
+            for (int i = 0; i < width; i++) {
+                tasks.add(result.task(i, width, Math.min(CALLS_PER_SESSION, 1 + (left - 1) / width)));
             }
-        };
-        ExecutorService pool = Executors.newFixedThreadPool(threads);
-        try {
-            CompletableFuture.allOf(Stream.generate(() -> CompletableFuture.runAsync(worker, pool))
-                            .limit(threads)
-                            .toArray(CompletableFuture<?>[]::new))
-                    .join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        } finally {
-            pool.shutdown();
+            result = result.plus(engine.run(campaign, tasks, monitor));
+            monitor.checkpoint(result);
         }
-        return Result.merge(results.values());
+        return result;
     }
 }

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
+import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -12,79 +14,116 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The part of a search that runs in one boot. Its result is a function of the campaign, its number and its length. */
-public final class Session {
-    private static final int PROGRAMS_PER_LEAK_CHECK = 8;
+/** The part of a search that one guest runs. Its result is a function of the campaign and the task. */
+public final class Session implements Programs.Tester {
+    /** In calls, like all costs. */
+    private static final int COST_PER_LEAK_CHECK = 1200;
+
+    private static final int RECENT_PROGRAMS = 16;
     private static final int FREE_BUGS = 2;
+    private static final long FIRST_SLACK = 8;
+    private static final long MAX_SLACK = 128;
+    /** A known leak that keeps coming costs too much to trace each time. */
+    private static final int HITS_BEFORE_MUTING = 3;
 
     private final Runner runner;
     private final Triage triage;
     private final Search.Monitor monitor;
-    private final Programs programs;
     private final Statistics statistics = new Statistics();
-    private final Deque<Program> unchecked = new ArrayDeque<>();
-    private final Deque<Program> recent = new ArrayDeque<>();
-    private final Map<String, Long> peaks = new HashMap<>();
-    private Usage usage = new Usage(Map.of(), Map.of());
-    private long spent;
+    /** The programs since the last check for leaks. */
+    private final List<Program> suspects = new ArrayList<>();
 
-    private Session(Runner runner, Triage triage, Search.Monitor monitor, Programs programs) {
+    private final Deque<Program> recent = new ArrayDeque<>();
+    /** The level of each gauge at which a leak is suspected. */
+    private final Map<String, Long> limits = new HashMap<>();
+    /** Slab caches also grow for other reasons, so each alarm makes a gauge less sensitive. */
+    private final Map<String, Long> slack = new HashMap<>();
+
+    private final Map<String, Integer> leakHits = new HashMap<>();
+    private Usage usage = new Usage(Map.of(), Map.of());
+    private @Nullable Guest measured;
+    private long nextLeakCheck;
+
+    private Session(Runner runner, Triage triage, Search.Monitor monitor) {
         this.runner = runner;
         this.triage = triage;
         this.monitor = monitor;
-        this.programs = programs;
     }
 
-    /** Runs programs until this many calls were judged, or the monitor says that it is enough. */
-    public static Search.Result run(Campaign campaign, int number, long calls, Search.Monitor monitor) {
+    /** Runs programs until the task's calls were judged, or the monitor says that it is enough. */
+    public static Search.Result run(Campaign campaign, Search.Task task, Search.Monitor monitor) {
         // Once zswap has been on, the kernel reads no large folio from swap until it boots again.
-        Capabilities kernel =
-                number % 2 == 1 ? campaign.kernel() : campaign.kernel().without(Feature.ZSWAP, "off in this boot");
-        Programs programs = new Programs(
-                kernel,
-                new Dice(campaign.seed() * 1_000_003 + number),
-                new Corpus(campaign.vm().marks()));
+        Capabilities kernel = task.number() % 2 == 1
+                ? campaign.kernel()
+                : campaign.kernel().without(Feature.ZSWAP, "off in this boot");
+        Guide guide = new Guide(task.corpus(), task.reached(), campaign.vm().marks());
         try (Runner runner = new Runner(campaign.vm());
-                Triage triage = new Triage(campaign, runner, monitor)) {
-            Session session = new Session(runner, triage, monitor, programs);
-            session.statistics.add(kernel.has(Feature.ZSWAP) ? "boots with zswap" : "boots without zswap", 1);
+                Triage triage = new Triage(campaign, runner, monitor, task.bugs())) {
+            Session session = new Session(runner, triage, monitor);
+            session.statistics.add(Statistics.SESSIONS, 1);
+            session.statistics.add(
+                    kernel.has(Feature.ZSWAP) ? "boots with zswap" : "boots without zswap", monitor.enough() ? 0 : 1);
             List<String> errors = new ArrayList<>();
             try {
-                session.search(calls);
+                session.search(
+                        new Programs(kernel, new Dice(campaign.seed() * 1_000_003 + task.number()), guide, session),
+                        task,
+                        campaign.guided());
             } catch (GuestException e) {
                 errors.add(String.valueOf(e.getMessage()));
             }
             session.statistics.add("cost in calls, with boots, leak checks and shrinking", runner.cost());
-            return new Search.Result(triage.bugs(), session.statistics, runner.coverage(), errors);
+            return new Search.Result(triage.hit(), session.statistics, runner.coverage(), guide.corpus(), errors);
         }
     }
 
-    private void search(long calls) {
-        checkLeaks();
-        while (spent < calls && !monitor.enough()) {
-            programs.next(this::test, triage.bugs());
-            if (unchecked.size() >= PROGRAMS_PER_LEAK_CHECK) {
-                checkLeaks();
+    /** A second CPU slows the guest and hides its page tables, so only the last part has one. */
+    private void search(Programs programs, Search.Task task, boolean guided) {
+        for (int cpus = 1; cpus <= 2; cpus++) {
+            long end = cpus == 1 ? task.calls() * 4 / 5 : task.calls();
+            while (statistics.get(Statistics.SPENT) < end && !monitor.enough()) {
+                programs.next(cpus, guided);
+                if (runner.cost() >= nextLeakCheck) {
+                    checkLeaks();
+                }
             }
-        }
-        if (!unchecked.isEmpty() && !monitor.requested()) {
             checkLeaks();
         }
     }
 
-    private Outcome test(Program program, boolean profile) {
+    @Override
+    public List<Bug> bugs() {
+        return triage.bugs();
+    }
+
+    @Override
+    public Outcome test(Program program, boolean profile) {
+        runner.useCpus(program.setup().get(Arg.CPUS));
+        if (runner.guest() != measured) {
+            resetGauges();
+        }
         Outcome outcome = runner.run(program, profile);
         statistics.add(outcome);
         spend(Math.max(1, outcome.judged()));
         if (!failed(culprit(outcome))) {
-            unchecked.addFirst(program);
+            suspects.add(program);
         }
         recent.addFirst(program);
-        if (recent.size() > PROGRAMS_PER_LEAK_CHECK) {
+        if (recent.size() > RECENT_PROGRAMS) {
             recent.removeLast();
         }
         return outcome;
+    }
+
+    private void resetGauges() {
+        suspects.clear();
+        limits.clear();
+        measure();
+        raiseLimits();
+        measured = runner.guest();
+        nextLeakCheck = runner.cost() + COST_PER_LEAK_CHECK;
     }
 
     /** A warning may be about what an earlier program left on the swap device, which the kernel notices at swapoff. */
@@ -113,20 +152,21 @@ public final class Session {
         }
         long before = runner.cost();
         Bug bug = triage.add(new Finding(outcome.program(), failure));
-        if (failure.source() == Failure.Source.LEAK) {
+        boolean leak = failure.source() == Failure.Source.LEAK;
+        if (leak && (!bug.known() || leakHits.merge(failure.title(), 1, Integer::sum) >= HITS_BEFORE_MUTING)) {
             runner.reported(failure);
+            statistics.add("muted " + failure.title(), bug.known() ? 1 : 0);
         }
-        if (failure.crashed()) {
-            // Whatever this kernel does next may be a consequence.
+        // Whatever this kernel does next may be a consequence.
+        boolean damaged = failure.crashed() && !(bug.known() && failure.warning());
+        if (damaged) {
             runner.close();
-            runner.guest();
         }
-        if (failure.crashed() || failure.source() == Failure.Source.LEAK) {
-            unchecked.clear();
-            peaks.clear();
-            usage = runner.usage();
-            peaks.putAll(usage.gauges());
+        if (damaged || leak) {
+            suspects.clear();
+            measured = null;
         }
+        statistics.add("cost of triage", runner.cost() - before);
         if (!bug.known()
                 && (bug.count() > 1
                         || triage.bugs().stream()
@@ -139,47 +179,66 @@ public final class Session {
     }
 
     private void spend(long calls) {
-        spent += calls;
+        statistics.add(Statistics.SPENT, calls);
         monitor.advance(calls);
     }
 
-    /** When a gauge is higher than ever, the programs since the last check run again one by one, to find which leaks. */
+    /** When a gauge is above its limit, the programs since the last check run again, to find which leaks. */
     private void checkLeaks() {
-        List<Program> suspects = List.copyOf(unchecked);
-        unchecked.clear();
+        List<Program> programs = List.copyOf(suspects);
+        suspects.clear();
+        if (programs.isEmpty() || monitor.requested()) {
+            return;
+        }
+        long start = runner.cost();
         try {
             Usage before = usage;
             Set<String> grown =
-                    measure().growthSince(new Usage(peaks, Map.of())).keySet();
+                    measure().growthSince(new Usage(limits, Map.of())).keySet();
             statistics.add(before, usage);
-            usage.gauges().forEach((gauge, value) -> peaks.merge(gauge, value, Math::max));
-            for (Program program : grown.isEmpty() ? List.<Program>of() : suspects) {
-                before = usage;
-                if (failed(runner.run(program))
-                        || !Collections.disjoint(
-                                        grown, measure().growthSince(before).keySet())
-                                && failed(runner.runCheckingLeaks(program))) {
-                    return;
-                }
+            if (!grown.isEmpty()) {
+                grown.forEach(gauge -> statistics.add("alarms of " + gauge, 1));
+                grown.forEach(gauge -> slack.computeIfPresent(gauge, (any, old) -> Math.min(4 * old, MAX_SLACK)));
+                raiseLimits();
+                bisect(programs, grown);
+                raiseLimits();
             }
-            usage.gauges().forEach((gauge, value) -> peaks.merge(gauge, value, Math::max));
         } catch (Runner.Crash crash) {
-            blame(suspects, crash);
+            blame(programs, crash);
         }
+        statistics.add("cost of leak checks", runner.cost() - start);
+        nextLeakCheck = runner.cost() + COST_PER_LEAK_CHECK;
+    }
+
+    private void raiseLimits() {
+        usage.gauges()
+                .forEach((gauge, value) -> limits.merge(
+                        gauge,
+                        value + slack.computeIfAbsent(gauge, any -> gauge.startsWith("kmalloc") ? FIRST_SLACK : 0),
+                        Math::max));
+    }
+
+    private void bisect(List<Program> programs, Set<String> gauges) {
+        List<Program> left = programs;
+        while (left.size() > 1) {
+            List<Program> half = left.subList(0, left.size() / 2);
+            Usage before = usage;
+            if (half.stream().anyMatch(program -> failed(runner.run(program)))) {
+                return;
+            }
+            left = Collections.disjoint(gauges, measure().growthSince(before).keySet())
+                    ? left.subList(half.size(), left.size())
+                    : half;
+        }
+        failed(runner.runCheckingLeaks(left.get(0)));
     }
 
     /** The kernel crashed in deferred work, after the program that caused it had ended. */
-    private void blame(List<Program> suspects, Runner.Crash crash) {
+    private void blame(List<Program> programs, Runner.Crash crash) {
         runner.close();
-        for (Program program : suspects) {
-            if (failed(runner.runCheckingLeaks(program))) {
-                return;
-            }
+        if (programs.stream().noneMatch(program -> failed(runner.runCheckingLeaks(program)))) {
+            failed(runner.run(programs.get(programs.size() - 1)).failing(crash.failure()));
         }
-        if (suspects.isEmpty()) {
-            throw crash;
-        }
-        failed(runner.run(suspects.get(0)).failing(crash.failure()));
     }
 
     private Usage measure() {

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Draws the settings of programs. */
 final class Setups {
-    private static final int PROGRAMS_PER_SYSTEM = 4;
+    private static final int PROGRAMS_PER_SYSTEM = 3;
 
     private final Capabilities kernel;
     private final Dice dice;
@@ -29,18 +29,44 @@ final class Setups {
         setup = setup.with(Arg.BELOW, dice.oneIn(4) ? pages / 2 : 0)
                 .with(Arg.SLOW_IO, setup.is(Arg.SWAP, "loop") && dice.oneIn(2));
         setup = offer(setup, Arg.ZSWAP, dice.below(2));
+        if (dice.oneIn(setup.has(Arg.HUGETLB) ? 2 : 6)) {
+            setup = unchecked(setup);
+        }
         if (setup.has(Arg.HUGETLB)) {
             return setup;
         }
         setup = offer(setup, Arg.FILE, dice.oneIn(14) ? 1 : 0);
-        setup = offer(setup, Arg.IO_ERRORS, dice.oneIn(16) ? 1 : 0);
+        setup = offer(setup, Arg.IO_ERRORS, dice.oneIn(10) ? 1 : 0);
         boolean limited = dice.oneIn(12) && !setup.is(Arg.SWAP, "tiny") && pages <= 256;
         return offer(setup, Arg.LIMIT, limited ? 8 + pages / 2 + dice.below(pages) : 0);
     }
 
+    private Call unchecked(Call setup) {
+        return setup.with(Arg.UNCHECKED, true)
+                .with(Arg.HANDLER, dice.weighted(3, 2, 1, 1))
+                .with(Arg.POOL, setup.get(Arg.HUGETLB) == kernel.contOrder() ? dice.weighted(1, 2, 1) : 0);
+    }
+
+    /** Mostly the same setup. Code that an unchecked program found is worth more in a checked one. */
+    Call vary(Call setup) {
+        boolean checked = !setup.has(Arg.UNCHECKED);
+        return switch (dice.below(16)) {
+            case 0 -> offer(setup, Arg.ZSWAP, dice.below(2));
+            case 1 -> setup.with(Arg.BELOW, dice.below(2) * (setup.get(Arg.PAGES) / 2));
+            case 2 -> setup.has(Arg.HUGETLB) ? setup : offer(setup, Arg.IO_ERRORS, 1);
+            case 3 -> unchecked(setup);
+            case 4, 5 -> setup.with(Arg.IO_ERRORS, false).with(Arg.LIMIT, 0);
+            case 6, 7, 8, 9 ->
+                checked
+                        ? setup
+                        : setup.with(Arg.UNCHECKED, false).with(Arg.HANDLER, 0).with(Arg.POOL, 0);
+            default -> setup;
+        };
+    }
+
     /** Settings that are slow to change last for several programs. Swap devices take turns, so a short run has them all. */
     private Call system(int turn) {
-        List<String> devices = List.of("zram", "loop", "brd", "tiny", "zram", "loop", "zram", "loop");
+        List<String> devices = List.of("zram", "loop", "brd", "tiny", "file", "zram", "loop", "zram");
         Call setup =
                 Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice()).with(Arg.READAHEAD, dice.of(0, 0, 1, 2));
         setup = offer(setup, Arg.SWAP, Arg.SWAP.parse(devices.get(turn % devices.size())));
@@ -53,7 +79,7 @@ final class Setups {
         int order = dice.of(2, 2, 3);
         Call small = setup.with(Arg.PAGES, dice.of(2, 4, 8, 8, 16));
         Call large = setup.with(Arg.SMALLER, kernel.has(Feature.MTHP) && dice.oneIn(3));
-        Call chosen = switch (dice.weighted(40, 18, 26, 8, 7, 1)) {
+        Call chosen = switch (dice.weighted(30, 18, 18, 18, 13, 3)) {
             case 0 -> small;
             case 1 -> large.with(Arg.ORDER, order).with(Arg.PAGES, dice.of(2, 3) << order);
             case 2 -> large.with(Arg.ORDER, cont + dice.of(0, 0, 0, 1)).with(Arg.PAGES, dice.of(2, 2, 3) << cont);

@@ -134,9 +134,7 @@ public final class Shrinker {
     }
 
     private boolean attemptSteps(List<Step> steps) {
-        return attempt(new Program(
-                program.setup(),
-                steps.stream().flatMap(step -> step.calls().stream()).toList()));
+        return attempt(Program.of(program.setup(), steps));
     }
 
     /** Later calls cannot have caused a wrong observation, so this needs no run. */
@@ -268,8 +266,9 @@ public final class Shrinker {
         calls.add(call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE))));
         calls.add(
                 switch (call.type()) {
-                    case VM_READ, PTRACE_PEEK -> call.as(CallType.READ);
-                    case VM_WRITE, DMA, POPULATE_WRITE -> call.as(CallType.STORE);
+                    case FILE_SPLICE -> call.as(CallType.FILE_READ);
+                    case VM_READ, MEM_READ, PTRACE_PEEK -> call.as(CallType.READ);
+                    case VM_WRITE, MEM_WRITE, DMA, POPULATE_WRITE -> call.as(CallType.STORE);
                     case PTRACE_POKE -> call.as(CallType.STG);
                     case DONTNEED_LOCKED -> call.as(CallType.DONTNEED);
                     default -> call;

@@ -46,6 +46,7 @@ public record Signature(String title, SortedSet<String> traits) {
             traits.add(
                     switch (call.type()) {
                         case PAGEOUT -> CallType.RECLAIM.text();
+                        case FORK_IDLE -> CallType.FORK.text();
                         case REMOVE, TRUNCATE -> CallType.PUNCH.text();
                         default -> call.type().text();
                     });
@@ -57,8 +58,21 @@ public record Signature(String title, SortedSet<String> traits) {
                     case MAP -> traits.add(call.is(arg, "droppable") ? "droppable" : "file");
                     case MTE -> traits.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
                     case PROT, FILE -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
-                    case HUGETLB, DONTUNMAP, WP, ZSWAP, LIMIT, IO_ERRORS, FAIL_NTH, RACE, KILL ->
-                        traits.add(arg.text());
+                    case UNCHECKED,
+                            HANDLER,
+                            POOL,
+                            WIDE,
+                            DEVICE,
+                            GROWSDOWN,
+                            HUGETLB,
+                            DONTUNMAP,
+                            WP,
+                            ZSWAP,
+                            LIMIT,
+                            IO_ERRORS,
+                            FAIL_NTH,
+                            RACE,
+                            KILL -> traits.add(arg.text());
                     default -> {}
                 }
             }

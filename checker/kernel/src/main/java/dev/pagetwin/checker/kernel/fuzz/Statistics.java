@@ -10,7 +10,12 @@ import java.util.stream.LongStream;
 
 /** What a search did, so that a pass can say what was tested. Counters have names such as {@code call mmap}. */
 public final class Statistics {
-    private static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
+    /** The number of sessions that have run. */
+    public static final String SESSIONS = "sessions";
+    /** The part of the budget that is used up, in calls. */
+    public static final String SPENT = "budget spent";
+
+    static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
 
     private final SortedMap<String, Long> counters = new TreeMap<>();
 
@@ -39,21 +44,23 @@ public final class Statistics {
     void add(Outcome outcome) {
         add("programs", 1);
         add("calls", outcome.judged());
+        add("calls unchecked", outcome.program().setup().has(Arg.UNCHECKED) ? outcome.judged() : 0);
         add("swap " + Arg.SWAP.text(outcome.program().setup().get(Arg.SWAP)), outcome.judged());
         add("abandoned " + outcome.abandoned(), outcome.abandoned() == null ? 0 : 1);
         for (int i = 1; i <= outcome.judged(); i++) {
             Call call = outcome.program().calls().get(i - 1);
             Trace.Completion done = outcome.trace().completion(i);
             Trace.Completion next = outcome.trace().completion(i + 1);
-            long[] descriptors = outcome.trace().pageTables(i);
+            long[] descriptors = Outcome.checksPageTables(outcome.program())
+                    ? outcome.trace().pageTables(i)
+                    : null;
             if (done != null) {
                 add("call " + call.type().text(), done.seen().result() >= 0 ? 1 : 0);
                 add("injected failures", done.injected() || call.has(Arg.KILL) ? 1 : 0);
-                add(
-                        "races",
-                        call.has(Arg.RACE) && next != null && next.start() > done.start() && next.start() < done.end()
-                                ? 1
-                                : 0);
+                if (call.has(Arg.RACE) && next != null && next.start() > done.start() && next.start() < done.end()) {
+                    add("races", 1);
+                    add("races on two CPUs", outcome.program().setup().has(Arg.CPUS) ? 1 : 0);
+                }
             }
             add(
                     "contpte checks",

@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Shrinks the failures of one boot, groups them by signature, and tells new ones from known ones. */
@@ -15,9 +17,13 @@ final class Triage implements AutoCloseable {
     private final Runner runner;
     private final @Nullable Runner base;
     private final Search.Monitor monitor;
-    private final List<Bug> bugs = new ArrayList<>();
+    private final List<Bug> earlier;
+    private final List<Bug> bugs;
 
-    Triage(Campaign campaign, Runner runner, Search.Monitor monitor) {
+    /** {@code earlier} are the bugs of other boots. */
+    Triage(Campaign campaign, Runner runner, Search.Monitor monitor, List<Bug> earlier) {
+        this.earlier = earlier;
+        this.bugs = new ArrayList<>(earlier);
         VmConfig baseVm = campaign.base();
         this.campaign = campaign;
         this.runner = runner;
@@ -29,11 +35,22 @@ final class Triage implements AutoCloseable {
         return bugs;
     }
 
+    /** The bugs that this boot hit, with its own counts. */
+    List<Bug> hit() {
+        return IntStream.range(0, bugs.size())
+                .mapToObj(i -> bugs.get(i)
+                        .seenAgain(i < earlier.size() ? -earlier.get(i).count() : 0))
+                .filter(bug -> bug.count() > 0)
+                .toList();
+    }
+
     Bug add(Finding raw) {
         boolean crash = raw.failure().source() == Failure.Source.CRASH;
+        // A warning of the base may also have a cause in the patch, and asking the base costs little.
+        boolean ask = base != null && raw.failure().warning() && !raw.program().uses(Arg.RACE);
         List<Bug> sameTitle = bugs.stream()
-                .filter(bug -> bug.signature().title().equals(raw.failure().title())
-                        && (crash || !bug.known() && bug.confirmed()))
+                .filter(bug -> bug.signature().title().equals(raw.failure().title()))
+                .filter(bug -> bug.known() ? crash && !ask : crash || bug.confirmed())
                 .toList();
         if (sameTitle.stream().mapToInt(Bug::count).sum() >= (crash ? 1 : SHRINKS_PER_NEW_TITLE)) {
             return seenAgain(sameTitle.get(0));
@@ -51,7 +68,7 @@ final class Triage implements AutoCloseable {
         Finding shrunk = Shrinker.shrink(
                 runner,
                 campaign.kernel(),
-                monitor,
+                () -> monitor.requested() || !monitor.shrinks(),
                 raw,
                 finding -> base == null && inBaseline(finding).isPresent());
         Bug bug = classify(raw, shrunk);
@@ -71,7 +88,7 @@ final class Triage implements AutoCloseable {
                 return seenAgain(bug);
             }
         }
-        if (known || monitor.requested()) {
+        if (known || monitor.requested() || !monitor.shrinks()) {
             return added(new Bug(listed.orElse(shrunk.signature()), shrunk, false, known, 1));
         }
         for (Finding finding : List.of(shrunk, raw)) {

@@ -1,53 +1,37 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
-import dev.pagetwin.checker.kernel.vm.VmConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * What a settled kernel with no program running has allocated, read from /proc and /sys.
  *
- * @param gauges amounts by name; one that this kernel does not report is absent
- * @param vmstat all of {@code /proc/vmstat}
+ * @param gauges amounts by name; 0 if this kernel does not report one
+ * @param vmstat the events that a summary reports
  */
 record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
     static Usage read(UnaryOperator<String> file, int pageSize) {
-        Map<String, Long> vmstat = table(file.apply("/proc/vmstat"));
-        Map<String, Long> meminfo = table(file.apply("/proc/meminfo"));
-        long cached = sum(vmstat, "nr_swapcached");
+        Map<String, String> texts = new HashMap<>();
+        UnaryOperator<String> once = path -> texts.computeIfAbsent(path, any -> "\n" + file.apply(path));
         Map<String, Long> gauges = new LinkedHashMap<>();
-        gauges.put("swap slots", (sum(meminfo, "SwapTotal") - sum(meminfo, "SwapFree")) * 1024 / pageSize - cached);
-        gauges.put("pages", sum(vmstat, "nr_inactive_anon", "nr_active_anon", "nr_shmem", "nr_anon_pages"));
-        gauges.put("isolated pages", sum(vmstat, "nr_isolated_anon", "nr_isolated_file"));
-        gauges.put("mlocked pages", sum(vmstat, "nr_mlock"));
-        gauges.put("page tables", sum(vmstat, "nr_page_table_pages"));
-        gauges.put("pins", sum(vmstat, "nr_foll_pin_acquired") - sum(vmstat, "nr_foll_pin_released"));
-        gauges.put("kB of committed memory", sum(meminfo, "Committed_AS"));
-        gauges.put("kB in zswap", sum(meminfo, "Zswapped"));
-        for (long size :
-                new long[] {(long) pageSize * PageTables.blockPages(pageSize), (long) pageSize * pageSize / Long.BYTES
-                }) {
-            String pool = "/sys/kernel/mm/hugepages/hugepages-" + size / 1024 + "kB/";
-            long used = number(file.apply(pool + "nr_hugepages")) - number(file.apply(pool + "free_hugepages"));
-            gauges.merge("hugetlb pages", used, Long::sum);
-            gauges.merge("hugetlb reservations", Math.abs(number(file.apply(pool + "resv_hugepages"))), Long::sum);
-        }
-        for (String slab : VmConfig.COUNTED_SLABS) {
-            String objects = file.apply("/sys/kernel/slab/" + slab + "/objects");
-            if (!objects.isEmpty()
-                    && !file.apply("/sys/kernel/slab/" + slab + "/red_zone").startsWith("0")) {
-                gauges.put(slab + " objects", number(objects));
+        boolean slabs = !file.apply(Gauge.SLAB_DEBUGGING).startsWith("0");
+        for (Gauge gauge : Gauge.all(pageSize)) {
+            if (slabs || !gauge.name().endsWith(" objects")) {
+                gauges.put(
+                        gauge.name(),
+                        gauge.terms().stream()
+                                .mapToLong(term -> term.sign() * number(once.apply(term.path()), term.key()))
+                                .sum());
             }
         }
-        return new Usage(gauges, vmstat);
-    }
-
-    /** The title of the failure when a gauge leaks. */
-    static String title(String gauge) {
-        return "leaked " + gauge.replace("kB of ", "").replace("kB in zswap", "zswap entries");
+        String vmstat = once.apply("/proc/vmstat");
+        return new Usage(
+                gauges,
+                Statistics.EVENTS.stream()
+                        .collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
     }
 
     /** The gauges that are higher than before, with the difference. */
@@ -58,25 +42,16 @@ record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
         return growth;
     }
 
-    private static long sum(Map<String, Long> table, String... names) {
-        return Stream.of(names).mapToLong(name -> table.getOrDefault(name, 0L)).sum();
-    }
-
-    private static Map<String, Long> table(String text) {
-        Map<String, Long> table = new HashMap<>();
-        text.lines()
-                .map(line -> line.split(" ", 2))
-                .filter(words -> words.length == 2)
-                .forEach(words -> table.put(words[0].replace(":", ""), number(words[1])));
-        return table;
-    }
-
     /** A counter that went below 0 is printed as a huge number, and wraps back here. */
-    private static long number(String text) {
-        return text.strip()
-                .chars()
-                .takeWhile(Character::isDigit)
-                .asLongStream()
-                .reduce(0, (value, digit) -> value * 10 + digit - '0');
+    private static long number(String text, String key) {
+        int at = text.indexOf("\n" + key);
+        return at < 0
+                ? 0
+                : text.substring(at + 1 + key.length())
+                        .stripLeading()
+                        .chars()
+                        .takeWhile(Character::isDigit)
+                        .asLongStream()
+                        .reduce(0, (value, digit) -> value * 10 + digit - '0');
     }
 }

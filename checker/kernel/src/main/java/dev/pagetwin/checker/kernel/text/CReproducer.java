@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
 import dev.pagetwin.checker.kernel.fuzz.Failure;
+import dev.pagetwin.checker.kernel.fuzz.Gauge;
 import dev.pagetwin.checker.kernel.fuzz.Replayer;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.translate.Translator;
@@ -53,9 +54,7 @@ public final class CReproducer {
         Violation.Mismatch value = failure.mismatch();
         List<Check> checks = value == null ? List.of() : List.of(Check.recorded(program, failure.call(), value));
         String gauge = failure.source() == Failure.Source.LEAK
-                ? Gauges.row(
-                        failure.title().replace("leaked ", ""),
-                        (long) cex.pageSize() << program.setup().get(Arg.HUGETLB))
+                ? row(failure.title().replace("leaked ", ""), cex.pageSize())
                 : "";
         String blindSpot = switch (failure.source()) {
             case OBSERVATION ->
@@ -96,7 +95,7 @@ public final class CReproducer {
         boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
         String gauges = leaks
                 ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
-                        .map(name -> Gauges.row(name, kernel.pageSize()))
+                        .map(name -> row(name, kernel.pageSize()))
                         .collect(Collectors.joining())
                 : "";
         String blindSpot = leaks || broken.stream().anyMatch(READ_PROPERTIES::contains)
@@ -148,6 +147,18 @@ public final class CReproducer {
         return Resource.text(CReproducer.class, "/executor/" + name).replace(LICENSE, "\n");
     }
 
+    /** A {@code struct gauge} of reproducer.h, or nothing if there is no such gauge. */
+    private static String row(String name, int pageSize) {
+        return Gauge.named(name, pageSize)
+                .map(gauge -> gauge.terms().stream()
+                        .map(term -> "\t\t{ " + term.sign() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n")
+                        .collect(Collectors.joining(
+                                "",
+                                "\t{ \"" + name + (gauge.unit().isEmpty() ? "" : " in" + gauge.unit()) + "\", {\n",
+                                "\t} },\n")))
+                .orElse("");
+    }
+
     private static String comment(Test test, List<String> notes) {
         List<String> paragraphs = new ArrayList<>(notes);
         if (!test.blindSpot().isEmpty()) {
@@ -177,7 +188,7 @@ public final class CReproducer {
                         Path.of("Image"),
                         Path.of("init.cpio"),
                         NODE_MEGABYTES,
-                        1,
+                        program.setup().get(Arg.CPUS),
                         "",
                         new BitSet())
                 .command());
@@ -185,7 +196,7 @@ public final class CReproducer {
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
         qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
-        boolean disk = program.uses(Arg.FILE);
+        boolean disk = program.uses(Arg.FILE) || program.toString().contains("swap=file");
         return Stream.of(
                         "aarch64-linux-gnu-gcc -O2 -static -nostdlib -ffreestanding -fno-stack-protector -mgeneral-regs-only -o init reproducer.c",
                         disk ? "mke2fs -q -t ext2 -b 4096 -N 16 -m 0 disk.img 6M" : "",

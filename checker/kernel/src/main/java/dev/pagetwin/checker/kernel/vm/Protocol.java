@@ -47,7 +47,7 @@ public final class Protocol {
             struct result { long value, start, end, injected; };
             struct range { u64 address, size; };
             struct block { u32 first, count; };
-            struct point { int delay, marked; };
+            struct point { u32 delay, mark, context; };
 
             /* Aligned to its size, so that it lies in one page. */
             struct message {
@@ -82,6 +82,7 @@ public final class Protocol {
         TEXT,
         COVERAGE,
         TRANSLATED,
+        WORK,
         DIED,
         STALL
     }

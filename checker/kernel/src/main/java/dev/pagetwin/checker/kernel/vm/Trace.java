@@ -24,8 +24,18 @@ public final class Trace {
         PANICKED
     }
 
-    /** A moment, in instructions from the start of a call, at which a lock was dropped or marked code ran. */
-    public record Point(int delay, boolean marked) {}
+    /**
+     * A moment at which a lock was dropped or marked code ran.
+     *
+     * @param delay in instructions from the start of the call
+     * @param mark the marked instruction, or 0
+     * @param context a hash of the innermost frames of the kernel stack
+     */
+    public record Point(int delay, int mark, int context) {
+        public boolean marked() {
+            return mark != 0;
+        }
+    }
 
     /**
      * A call that has returned.
@@ -44,6 +54,7 @@ public final class Trace {
     private final StringBuilder text = new StringBuilder();
     private long[] stack = {};
     private long waitStatus;
+    private long instructions;
     private End end = End.DONE;
     private String console = "";
 
@@ -92,6 +103,11 @@ public final class Trace {
         return stack.clone();
     }
 
+    /** The number of instructions that the guest ran. */
+    public long instructions() {
+        return instructions;
+    }
+
     public long waitStatus() {
         return waitStatus;
     }
@@ -124,7 +140,8 @@ public final class Trace {
             case PAGE_TABLES -> pageTables.put(call, longs(payload));
             case POINT ->
                 points.computeIfAbsent(call, any -> new ArrayList<>())
-                        .add(new Point(payload.getInt(), payload.getInt() != 0));
+                        .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case WORK -> instructions = payload.getLong();
             case TEXT -> text.append(StandardCharsets.ISO_8859_1.decode(payload));
             case COVERAGE -> {
                 for (long block : longs(payload)) {

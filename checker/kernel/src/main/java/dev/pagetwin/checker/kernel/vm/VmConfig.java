@@ -15,11 +15,24 @@ import java.util.stream.Stream;
  */
 public record VmConfig(
         Path qemu, Path plugin, Path image, Path initramfs, int megabytes, int cpus, String parameters, BitSet marks) {
-    /** The size classes of kmalloc that are counted exactly: debugging turns their per-CPU caches off. */
-    public static final List<String> COUNTED_SLABS = Stream.of(
-                    "8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
-            .map(size -> "kmalloc-" + size)
+    /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. */
+    public static final List<String> COUNTED_SLABS = Stream.concat(
+                    Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
+                            .map(size -> "kmalloc-" + size),
+                    Stream.of(
+                            "mm_struct",
+                            "anon_vma",
+                            "anon_vma_chain",
+                            "shmem_inode_cache",
+                            "hugetlbfs_inode_cache",
+                            "numa_policy",
+                            "userfaultfd_ctx_cache"))
             .toList();
+
+    /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
+    private static final int DEVICE_MEGABYTES = 4;
+
+    private static final int RAM_BASE_MEGABYTES = 1024;
 
     private static final String COMMAND_LINE =
             "console=ttyAMA0 loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr norandmaps"
@@ -55,7 +68,9 @@ public record VmConfig(
         }
         command.addAll(List.of("-plugin", "file=" + plugin.toString().replace(",", ",,")));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
-        command.addAll(List.of("-append", COMMAND_LINE + " " + parameters));
+        int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
+        String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
+        command.addAll(List.of("-append", COMMAND_LINE + memory + " " + parameters));
         return command;
     }
 }

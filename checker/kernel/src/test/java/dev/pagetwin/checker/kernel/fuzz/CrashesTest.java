@@ -56,11 +56,11 @@ class CrashesTest {
     }
 
     @Test
-    void aStallIsNamedByItsSystemCall() {
+    void aLoopIsNamedByItsSystemCallAndASleepByItsFunction() {
         Failure spins = find(Traces.stalled("", 0xffff800000001010L, 0xffff800000002008L, 0x4000));
         assertThat(spins.text()).startsWith("stall in demo at call 7: no return");
         assertThat(spins.detail()).isEqualTo(" inner+0x10\n __arm64_sys_demo+0x8\n 0x4000\n");
         assertThat(find(Traces.stalled("[<0>] __arm64_sys_demo+0x8/0x20\n")).text())
-                .isEqualTo("stall in demo at call 7: a call sleeps forever");
+                .isEqualTo("stall in __arm64_sys_demo at call 7: a call sleeps forever");
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -21,7 +22,7 @@ class GeneratorTest {
         Dice dice = new Dice(seed);
         Setups setups = new Setups(kernel, dice);
         return IntStream.range(0, count)
-                .mapToObj(i -> new Generator(kernel, dice, setups.next(), i % 2 == 0)
+                .mapToObj(i -> new Generator(kernel, dice, new Program(setups.next(), List.of()), i % 2 == 0)
                         .extend(100)
                         .finish());
     }

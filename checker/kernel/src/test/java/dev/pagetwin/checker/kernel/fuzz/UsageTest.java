@@ -16,16 +16,18 @@ class UsageTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            /proc/meminfo, SwapTotal:   64 kB;SwapFree:   56 kB, swap slots, 2
-            /proc/meminfo, Committed_AS:   8 kB, kB of committed memory, 8
-            /proc/meminfo, Zswapped:   4 kB, kB in zswap, 4
+            /proc/meminfo, SwapTotal:   64 kB;SwapFree:   56 kB, swap slots, 8
+            /proc/meminfo, Zswapped:   4 kB, zswap entries, 4
+            /proc/vmstat, nr_mapped 2, mapped file pages, 2
+            /proc/vmstat, nr_shmem_hugepages 1, THPs, 1
+            /cgroup/programs/memory.swap.current, 4096, bytes of swap charged to the cgroup, 4096
             /proc/vmstat, nr_active_anon 1;garbage;nr_inactive_anon 2, pages, 3
             /proc/vmstat, nr_isolated_anon 1, isolated pages, 1
             /proc/vmstat, nr_mlock 12, mlocked pages, 12
             /proc/vmstat, nr_page_table_pages 1, page tables, 1
             /proc/vmstat, nr_foll_pin_acquired 9;nr_foll_pin_released 8, pins, 1
             /sys/kernel/mm/hugepages/hugepages-64kB/nr_hugepages, 2, hugetlb pages, 2
-            /sys/kernel/mm/hugepages/hugepages-2048kB/resv_hugepages, 18446744073709551615, hugetlb reservations, 1
+            /sys/kernel/mm/hugepages/hugepages-2048kB/surplus_hugepages, 1, surplus hugetlb pages, 1
             """)
     void onlyGrowthIsALeak(String path, String lines, String gauge, long growth) {
         Usage idle = usage(Map.of());
@@ -35,10 +37,19 @@ class UsageTest {
         assertThat(idle.growthSince(used)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            /proc/meminfo, Committed_AS: 8 kB, committed memory, uncharges of committed memory
+            /sys/kernel/mm/hugepages/hugepages-64kB/resv_hugepages, 18446744073709551608, releases of hugetlb reservations, hugetlb reservations
+            """)
+    void aChargeMustNotDriftEitherWay(String path, String text, String forth, String back) {
+        assertThat(usage(Map.of(path, text)).growthSince(usage(Map.of()))).isEqualTo(Map.of(forth, 8L));
+        assertThat(usage(Map.of()).growthSince(usage(Map.of(path, text)))).isEqualTo(Map.of(back, 8L));
+    }
+
     @Test
     void aSlotInTheSwapCacheIsNoLeak() {
-        Usage cached =
-                usage(Map.of("/proc/meminfo", "SwapTotal: 8 kB\nSwapFree: 4 kB", "/proc/vmstat", "nr_swapcached 1"));
+        Usage cached = usage(Map.of("/proc/meminfo", "SwapTotal: 8 kB\nSwapFree: 4 kB\nSwapCached: 4 kB"));
         assertThat(cached.growthSince(usage(Map.of()))).isEmpty();
     }
 
@@ -46,7 +57,7 @@ class UsageTest {
     void slabObjectsCountOnlyWithSlabDebugging() {
         assertThat(slab(7, "1").growthSince(slab(5, "1"))).isEqualTo(Map.of("kmalloc-128 objects", 2L));
         assertThat(slab(7, "0").growthSince(slab(5, "0"))).isEmpty();
-        assertThat(slab(7, "1").growthSince(usage(Map.of()))).isEmpty();
+        assertThat(slab(7, "1").growthSince(slab(5, "0"))).isEmpty();
     }
 
     private static Usage slab(int objects, String redZone) {

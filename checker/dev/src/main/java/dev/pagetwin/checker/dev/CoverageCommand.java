@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.dev;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.coverage.LineTable;
+import dev.pagetwin.checker.kernel.fuzz.Campaign;
+import dev.pagetwin.checker.kernel.fuzz.Capabilities;
+import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.fuzz.Session;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** {@code pagetwin dev coverage}. */
+@CommandLine.Command(
+        name = "coverage",
+        header = "Measure the line coverage of the search on a kernel.",
+        description =
+                "After each boot, prints the CPU seconds, and for each file of mm the lines that ran and that have code. The image must be one that --linux built, in the cache.",
+        footer = {"", "Example:", "  pagetwin dev coverage --kernel Image --seconds 60"})
+final class CoverageCommand extends KernelBenchmark {
+    @Option(names = "--unguided", description = "Run only new random programs.")
+    private boolean unguided;
+
+    @Option(names = "--lcov", paramLabel = "FILE", description = "Write the lines that ran.")
+    private @Nullable Path lcov;
+
+    @Override
+    Search.Result measure(VmConfig vm, Capabilities features, Search.Result start) throws IOException {
+        LineTable table = lineTable(Directories.parent(vm.image()));
+        List<String> files = table.paths().stream()
+                .filter(path -> path.matches("(mm/\\w+|arch/arm64/(mm/\\w+|kernel/mte))\\.c"))
+                .toList();
+        Campaign campaign = new Campaign(vm, features, seed, baseline(features), null, !unguided);
+        CpuBudget budget = new CpuBudget(seconds, stop()) {
+            @Override
+            public boolean shrinks() {
+                return false;
+            }
+        };
+        Search.Result result = start;
+        while (!budget.enough() && result.errors().isEmpty()) {
+            result = result.plus(List.of(Session.run(campaign, result.task(0, 1, CALLS_PER_SESSION), budget)));
+            long spent = Math.round(budget.spent());
+            for (String file : files) {
+                row(
+                        spent,
+                        file,
+                        table.ran(file, result.coverage()).cardinality(),
+                        table.lines(file).cardinality());
+            }
+        }
+        result.bugs()
+                .forEach(bug -> note(bug.count() + " times " + bug.signature().title()));
+        Path report = lcov;
+        if (report != null) {
+            Output.write(report, lcov(table, files, result.coverage()));
+        }
+        return result;
+    }
+
+    private LineTable lineTable(Path directory) throws IOException {
+        Path root = directory.resolve("source-root");
+        if (!Files.exists(root)) {
+            throw new BadInput(directory + ": found no source-root, expected a build in pagetwin's cache");
+        }
+        return LineTable.of(
+                new Build(directory, Files.readString(root).strip(), Set.of(), List.of(), 0),
+                kernel.setup(cache.cache(), this, Progress.NONE).crossPrefix());
+    }
+
+    private static String lcov(LineTable table, List<String> files, BitSet coverage) {
+        StringBuilder text = new StringBuilder();
+        for (String file : files) {
+            BitSet ran = table.ran(file, coverage);
+            text.append(table.lines(file).stream()
+                    .mapToObj(line -> "DA:" + line + (ran.get(line) ? ",1\n" : ",0\n"))
+                    .collect(Collectors.joining("", "SF:" + file + "\n", "end_of_record\n")));
+        }
+        return text.toString();
+    }
+}

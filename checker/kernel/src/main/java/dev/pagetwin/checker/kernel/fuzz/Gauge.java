@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.kernel.fuzz;
+
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** An amount that must not grow from one run of a program to the next: a sum of the kernel's counters. */
+public record Gauge(String name, List<Term> terms) {
+    /** Holds 1 if slab objects are counted exactly. */
+    static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
+
+    private static final String MEMINFO = "/proc/meminfo";
+
+    /** The number after a key at the start of a line, times 1 or -1. */
+    public record Term(int sign, String path, String key) {
+        private Term negated() {
+            return new Term(-sign, path, key);
+        }
+    }
+
+    private Gauge(String name, Term... terms) {
+        this(name, List.of(terms));
+    }
+
+    /** The most telling come first. {@code pageSize} is in bytes. */
+    static List<Gauge> all(int pageSize) {
+        long cont = (long) pageSize * PageTables.blockPages(pageSize);
+        long pmd = (long) pageSize * pageSize / Long.BYTES;
+        List<Gauge> gauges = new ArrayList<>(List.of(
+                new Gauge(
+                        "swap slots",
+                        meminfo("SwapTotal"),
+                        meminfo("SwapFree").negated(),
+                        meminfo("SwapCached").negated()),
+                new Gauge(
+                        "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
+                new Gauge("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
+                new Gauge("mlocked pages", vmstat("mlock")),
+                new Gauge("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
+                new Gauge("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
+                new Gauge("page tables", vmstat("page_table_pages")),
+                new Gauge(
+                        "pins",
+                        vmstat("foll_pin_acquired"),
+                        vmstat("foll_pin_released").negated()),
+                new Gauge("committed memory", meminfo("Committed_AS")),
+                new Gauge(
+                        "uncharges of committed memory", meminfo("Committed_AS").negated()),
+                new Gauge("zswap entries", meminfo("Zswapped")),
+                new Gauge(
+                        "bytes of swap charged to the cgroup", new Term(1, "/cgroup/programs/memory.swap.current", "")),
+                new Gauge(
+                        "hugetlb pages",
+                        pool(cont, "nr"),
+                        pool(cont, "free").negated(),
+                        pool(pmd, "nr"),
+                        pool(pmd, "free").negated()),
+                new Gauge("hugetlb reservations", pool(cont, "resv"), pool(pmd, "resv")),
+                new Gauge(
+                        "releases of hugetlb reservations",
+                        pool(cont, "resv").negated(),
+                        pool(pmd, "resv").negated()),
+                new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
+        for (String slab : VmConfig.COUNTED_SLABS) {
+            gauges.add(new Gauge(slab + " objects", new Term(1, "/sys/kernel/slab/" + slab + "/objects", "")));
+        }
+        return gauges;
+    }
+
+    public static Optional<Gauge> named(String name, int pageSize) {
+        return all(pageSize).stream().filter(gauge -> gauge.name.equals(name)).findFirst();
+    }
+
+    /** What follows an amount: {@code " kB"} or nothing. */
+    public String unit() {
+        return terms.get(0).path().equals(MEMINFO) ? " kB" : "";
+    }
+
+    private static Term meminfo(String key) {
+        return new Term(1, MEMINFO, key + ":");
+    }
+
+    private static Term vmstat(String key) {
+        return new Term(1, "/proc/vmstat", "nr_" + key + " ");
+    }
+
+    private static Term pool(long size, String counter) {
+        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + size / 1024 + "kB/" + counter + "_hugepages", "");
+    }
+}
