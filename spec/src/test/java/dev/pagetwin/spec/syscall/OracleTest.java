@@ -37,6 +37,9 @@ class OracleTest {
             stg granules=32 vary=by-granule; ldg granule=16 | tag 1 | tag 0 | LOST_TAGS
             vm.write data=7; vm.read | data 7 | data 5 | WRONG_DATA
             vm.read | data 5 | ERROR | WRONG_FAULT
+            mem.write data=7; mem.read | data 7 | data 5 | WRONG_DATA
+            mem.write data=7; ldg | tag 3 | tag 0 | LOST_TAGS
+            mem.read | data 5 | ERROR | WRONG_FAULT
             mprotect prot=ro; ptrace.poke tag=7; ptrace.peek | tag 7 | tag 3 | WRONG_TAGS
             pin; dma data=7; unpin; load | data 7 | data 5 | WRONG_DATA
             mmap | ok | returns -12 | WRONG_RESULT
@@ -45,6 +48,11 @@ class OracleTest {
             mmap map=private; file.write data=7; load | data 6, data 7 | data 0 | LOST_DATA
             mmap map=droppable; store data=7; load | data 7, data 0 | data 5 | WRONG_DATA
             munmap; load | SIGSEGV | data 5 | WRONG_FAULT
+            mmap noreserve=yes; load | data 0 | data 5 | WRONG_DATA
+            munmap.all; load va=2 | SIGSEGV | ok | WRONG_FAULT
+            mlock; munmap.all | ok | returns 1 | WRONG_RESULT
+            mmap va=3 wide=yes; mremap.detour va=3 | ok | returns -12 | WRONG_RESULT
+            mmap va=3 wide=yes; store va=3 data=7; mremap.detour va=3; load va=3 | data 7 | data 0 | LOST_DATA
             mprotect prot=ro; store | SIGSEGV | ok | WRONG_FAULT
             mprotect prot=none; mprotect; ldg | tag 3 | tag 0 | LOST_TAGS
             mremap to=3; read va=3 | data 5 tag 3 | data 5 | LOST_TAGS
@@ -76,12 +84,17 @@ class OracleTest {
             mmap map=private; store data=7; punch; load | data 7 | data 0 | LOST_DATA
             mmap map=private; store data=7; truncate; load | data 0 | data 7 | WRONG_DATA
             file.write data=7; read va=1 | data 7 tag 4 | data 7 | LOST_TAGS
+            file.splice | data 6 | data 0 | LOST_DATA
             file.write | ok | ERROR | WRONG_FAULT
             uffd.register va=2; load va=2 | SIGBUS, ok | SIGSEGV | WRONG_FAULT
             uffd.register; load | data 5 | SIGBUS | WRONG_FAULT
             uffd.register va=2; uffd.unregister va=2; load va=2 | ok | SIGBUS | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; store | SIGBUS | ok | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; uffd.protect; store | ok | SIGBUS | WRONG_FAULT
+            uffd.register va=2; uffd.register va=2 mode=wp; load va=2 | ok | SIGBUS | WRONG_FAULT
+            uffd.register mode=wp; uffd.protect wp=yes; uffd.register mode=wp; store | SIGBUS | ok | WRONG_FAULT
+            uffd.register mode=wp; uffd.protect wp=yes; uffd.register; uffd.register mode=wp; store | ok, SIGBUS | SIGSEGV | WRONG_FAULT
+            uffd.register mode=wp; uffd.protect wp=yes; uffd.unregister; uffd.register mode=wp; store | ok | SIGBUS | WRONG_FAULT
             uffd.register va=2; uffd.copy va=2: returns 1; load va=2 | data 200 | data 0 | LOST_DATA
             uffd.register va=2; uffd.zero va=2 | returns 1 | returns 2 | WRONG_RESULT
             uffd.register; uffd.zero | returns -17 | returns 1 | WRONG_RESULT
@@ -95,6 +108,25 @@ class OracleTest {
             mremap to=3 race=1; store data=7; load va=3 | data 7 | data 5 | WRONG_DATA
             mremap to=3 race=1; store data=7: SIGSEGV; load va=3 | data 5 | data 7 | WRONG_DATA
             """;
+
+    private static final String UNCHECKED = START.replace("setup", "setup unchecked=yes");
+
+    private static final String ONLY_UNCHECKED = """
+            uffd.poison
+            uffd.close
+            file.resize off=1
+            file.seal
+            remap-file-pages va=1
+            mmap growsdown=yes
+            mmap map=shared device=yes
+            mprotect va=3
+            store kill=yes
+            munmap race=1; mmap
+            """;
+
+    static Stream<String> onlyUnchecked() {
+        return ONLY_UNCHECKED.lines();
+    }
 
     static Stream<Object[]> rules() {
         Stream<String> invisible = Stream.of(CallType.values())
@@ -116,8 +148,9 @@ class OracleTest {
 
     @Test
     void theTableHasEveryCallAndEveryKind() {
-        assertThat(rules().flatMap(row -> program(START + row[0]).calls().stream())
-                        .map(Call::type))
+        assertThat(Stream.concat(
+                        rules().flatMap(row -> types((String) row[0])),
+                        onlyUnchecked().flatMap(OracleTest::types).filter(type -> type.rule() == Rule.UNDEFINED)))
                 .containsAll(EnumSet.complementOf(EnumSet.of(CallType.SETUP)));
         assertThat(rules().map(row -> Violation.Kind.valueOf((String) row[3]))).contains(Violation.Kind.values());
     }
@@ -144,10 +177,48 @@ class OracleTest {
             madvise.guard-install race=1; load | madvise.guard-install; load
             madvise.dontneed len=3 race=2; load; load va=2 | madvise.dontneed len=3; load; load va=2
             uffd.register va=1; punch race=1; uffd.copy va=1 | uffd.register va=1; punch; uffd.copy va=1
+            mprotect prot=ro; mem.write; mem.read; mprotect prot=none; mem.read | mprotect prot=ro; mem.read; mprotect prot=none
+            mmap wide=yes; mremap.detour; munmap.all fail-nth=1; load | load
+            file.splice race=1; punch | file.splice; punch
             checked-load fail-nth=1; load | load
             """)
     void undefinedCallsAreDroppedAndUndefinedRacesRunInSequence(String calls, String kept) {
         assertThat(program(START + calls).defined()).isEqualTo(program(START + kept));
+    }
+
+    @ParameterizedTest
+    @MethodSource("onlyUnchecked")
+    void onlyAnUncheckedProgramMakesUndefinedCalls(String calls) throws Violation {
+        assertThat(program(START + calls).defined()).isNotEqualTo(program(START + calls));
+        judge(UNCHECKED + calls + ": returns -22");
+    }
+
+    @Test
+    void anUncheckedProgramIsJudgedOnlyByMunmapAll() throws Violation {
+        judge(UNCHECKED + "load: data 9; store: SIGBUS; munmap.all");
+        assertThatThrownBy(() -> judge(UNCHECKED + "munmap.all: returns 4")).hasMessage("returned 4, expected 0");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            load mm=B; load va=4; dma; mmap va=3 wide=yes populate=yes; load | load
+            fork child=B; fork child=B | fork child=B
+            munmap.all race=1; load | munmap.all; load
+            tune race=1; tune | tune; tune
+            """)
+    void anUncheckedProgramKeepsToWhatTheExecutorCanRun(String calls, String kept) {
+        assertThat(program(UNCHECKED + calls).defined()).isEqualTo(program(UNCHECKED + kept));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"handler=fill", "pool=tight"})
+    void someSettingsNeedAnUncheckedProgram(String setting) throws Violation {
+        assertThat(program("setup " + setting + "; mmap").defined().calls()).isEmpty();
+        judge("setup unchecked=yes " + setting + "; mmap");
+    }
+
+    private static Stream<CallType> types(String calls) {
+        return program(START + calls).calls().stream().map(Call::type);
     }
 
     private static Program program(String text) {
