@@ -53,7 +53,7 @@ edit() {
   awk '{ printf "base  pagetwin %4.0f CPU s for a first patch with --steps 1; not in the next row\n", $1 + $2 }' "$work/base.time"
   change
   measure edit-pagetwin "$ran" "${patched[@]}"
-  measure edit-prototype '^END' env "PATCH=$work/edit.diff" "${prototype[@]}"
+  measure edit-prototype "'ran': 1" env "PATCH=$work/edit.diff" "${prototype[@]}"
   row edit 1.5
   measure same '^build ' "${patched[@]}" --steps 1
   sed -n 's/^build */same patch again: /p' "$work/same.log"
