@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 
 /** What the benchmarks of the search on a kernel share. They use one guest at a time, and print rows with tabs. */
 abstract class KernelBenchmark extends Command {
-    static final long CALLS_PER_SESSION = 60_000;
+    static final long CALLS_PER_SESSION = 80_000;
 
     @Mixin
     KernelChoice cache = new KernelChoice();

@@ -17,6 +17,7 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +26,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -49,6 +49,12 @@ final class SwitchesCommand extends KernelBenchmark {
             description = "First search for each bug by itself with so many calls.")
     private int alone;
 
+    @Option(
+            names = "--history",
+            description =
+                    "The switches take back fixes, oldest first. A bug is also found if the program fails without its fix and the later ones, and passes once that fix is applied.")
+    private boolean history;
+
     /** The CPU seconds of each bug that is not found yet. */
     private final Map<Integer, Double> open = new TreeMap<>();
 
@@ -62,20 +68,39 @@ final class SwitchesCommand extends KernelBenchmark {
         Search.Result result = start;
         for (int number : alone > 0 ? switches : List.<Integer>of()) {
             search(clean, List.of(number), start, alone, seconds);
+            if (open.containsKey(number) && !stop().requested()) {
+                probe(clean, number);
+            }
         }
-        SplittableRandom random = new SplittableRandom(seed);
         while (!stop().requested()
                 && result.errors().isEmpty()
                 && open.values().stream().anyMatch(spent -> spent < seconds)) {
-            // One bug can hide another, so each boot leaves some out.
-            List<Integer> batch = new ArrayList<>(open.keySet());
-            batch.removeIf(number -> open.getOrDefault(number, 0.0) >= seconds || random.nextInt(10) == 0);
-            if (!batch.isEmpty()) {
-                result = search(clean, batch, result, CALLS_PER_SESSION, seconds - Collections.min(open.values()));
-            }
+            result = search(
+                    clean,
+                    List.copyOf(open.keySet()),
+                    result,
+                    CALLS_PER_SESSION,
+                    seconds - Collections.min(open.values()));
         }
         open.forEach((number, spent) -> row(number, Math.round(spent), "missed"));
         return result;
+    }
+
+    /** As with {@code --linux}, a feature that stops working is a failure. */
+    private void probe(Campaign clean, int number) {
+        try (Runner runner = new Runner(with(clean, List.of(number)))) {
+            Capabilities.probe(runner).missing().keySet().stream()
+                    .filter(clean.kernel()::has)
+                    .findFirst()
+                    .ifPresent(feature -> found(number, "lost " + feature.text()));
+        }
+    }
+
+    private void found(int number, String title) {
+        Double spent = open.remove(number);
+        if (spent != null) {
+            row(number, Math.round(spent), title.replaceAll("_without(_\\d+)+", ""));
+        }
     }
 
     /** One session, up to the first failure that the kernel without switches does not have. */
@@ -118,7 +143,7 @@ final class SwitchesCommand extends KernelBenchmark {
 
     private void blame(Campaign clean, List<Integer> batch, Finding raw) {
         Finding finding = raw;
-        List<Integer> left = batch;
+
         if (batch.size() > 1 && !raw.failure().crashed()) {
             // A short program replays faster and more reliably. Shrinking a crash would take more boots than it saves.
             try (Runner runner = new Runner(with(clean, batch))) {
@@ -126,21 +151,30 @@ final class SwitchesCommand extends KernelBenchmark {
                 finding = Shrinker.shrink(runner, clean.kernel(), () -> System.nanoTime() > end, raw);
             }
         }
-        boolean repeats = batch.size() == 1 || replay(clean, batch, finding) != null;
-        while (repeats && left.size() > 1) {
-            List<Integer> half = left.subList(0, left.size() / 2);
-            left = replay(clean, half, finding) != null ? half : left.subList(half.size(), left.size());
-        }
-        Finding confirmed = repeats ? replay(clean, left, finding) : null;
-        if (confirmed == null || replay(clean, List.of(), confirmed) != null) {
-            note("not caused by one switch: " + keep(clean, "unexplained-" + System.nanoTime(), finding));
+        Finding confirmed = replay(clean, batch, finding);
+        if (confirmed == null) {
+            note("does not repeat: " + keep(clean, "unexplained-" + System.nanoTime(), finding));
             return;
         }
-        Double spent = open.remove(left.get(0));
-        if (spent != null) {
-            keep(clean, "switch-" + left.get(0), confirmed);
-            row(left.get(0), Math.round(spent), confirmed.failure().title().replaceAll("_without(_\\d+)+", ""));
+        int first = 0;
+        for (int passing = batch.size(); passing - first > 1; ) {
+            int middle = (first + passing) / 2;
+            if (replay(clean, batch.subList(middle, batch.size()), confirmed) == null) {
+                passing = middle;
+            } else {
+                first = middle;
+            }
         }
+        int number = batch.get(first);
+        boolean single = batch.size() == 1 || replay(clean, List.of(number), confirmed) != null;
+        // Any switch can move the window of a race, and so seem to matter.
+        boolean accepted = single || history && !confirmed.program().uses(Arg.RACE);
+        if (!accepted || replay(clean, List.of(), confirmed) != null) {
+            note("not caused by one switch: " + keep(clean, "unexplained-" + System.nanoTime(), confirmed));
+            return;
+        }
+        keep(clean, "switch-" + number, confirmed);
+        found(number, confirmed.failure().title() + (single ? "" : ", if later fixes are absent too"));
     }
 
     private Path keep(Campaign clean, String name, Finding finding) {

@@ -17,7 +17,7 @@ final class PatchVerdict {
     /** A lost feature would otherwise only skip the tests that need it. */
     static List<TestResult> lostFeatures(Capabilities base, Capabilities patched) {
         return patched.missing().entrySet().stream()
-                .filter(entry -> base.has(entry.getKey()))
+                .filter(entry -> base.has(entry.getKey()) && !entry.getValue().equals(Capabilities.NOT_PROBED))
                 .map(entry -> TestResult.of(
                         "lost " + entry.getKey().text(),
                         Verdict.FAIL,

@@ -1,13 +1,17 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
+import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -19,6 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
  */
 public record Capabilities(String release, int pageSize, Map<Feature, String> missing, boolean countsSlabs) {
+    /** The reason for a feature of which nothing is known. Each further probe would cost a boot. */
+    public static final String NOT_PROBED = "not probed, as the kernel keeps crashing";
+
+    private static final int MAX_BOOTS = 4;
     private static final int MAX_HUGE_PAGE = 2 << 20;
     private static final Map<Long, String> ERRNOS = Map.of(
             1L, "EPERM", 2L, "ENOENT", 9L, "EBADF", 12L, "ENOMEM", 22L, "EINVAL", 38L, "ENOSYS", 95L, "EOPNOTSUPP");
@@ -30,8 +38,11 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
         boolean countsSlabs = runner.guest().read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found =
                 new Capabilities(release, runner.guest().pageSize(), new EnumMap<>(Feature.class), countsSlabs);
+        Set<Guest> boots = new HashSet<>();
         for (Feature feature : Feature.values()) {
-            String reason = found.refusal(feature, runner);
+            boots.add(runner.guest());
+            boolean hopeless = boots.size() > MAX_BOOTS && feature.compareTo(Feature.MTE) > 0;
+            String reason = hopeless ? NOT_PROBED : found.refusal(feature, runner);
             if (reason != null) {
                 found.missing.put(feature, reason);
             }
@@ -49,6 +60,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
         Call setup = feature.probe().contains("swap=")
                 ? probe.setup()
                 : probe.setup().with(Arg.SWAP, anySwapDevice());
+        String before = counter(runner, feature.event());
         Trace trace = runner.run(new Program(setup, probe.calls())).trace();
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         for (int i = 0; i <= probe.calls().size(); i++) {
@@ -63,7 +75,21 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
                 return name + " fails";
             }
         }
-        return null;
+        return !before.isEmpty() && before.equals(counter(runner, feature.event()))
+                ? feature.event() + " does not rise"
+                : null;
+    }
+
+    /** The line of {@code /proc/vmstat}; empty if there is none. */
+    private static String counter(Runner runner, String event) {
+        return event.isEmpty()
+                ? ""
+                : runner.guest()
+                        .read("/proc/vmstat")
+                        .text()
+                        .lines()
+                        .filter(line -> line.startsWith(event + " "))
+                        .collect(Collectors.joining());
     }
 
     /** A value of {@link Arg#SWAP} that works, if any does. */

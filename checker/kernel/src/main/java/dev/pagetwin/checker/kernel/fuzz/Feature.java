@@ -58,6 +58,25 @@ public enum Feature {
     MGLRU("MGLRU", "setup mglru=yes; mmap", arg(Arg.MGLRU)),
     FAIL_NTH("allocation failures", "munmap fail-nth=1", arg(Arg.FAIL_NTH)),
     IO_ERRORS("I/O errors", "setup io-errors=yes; mmap", arg(Arg.IO_ERRORS)),
+    // The specification lets these calls do nothing. Without a probe, a kernel in which they never work would pass.
+    UFFD_SHMEM("UFFDIO_COPY on shmem", "mmap map=shared; uffd.register; uffd.copy", ""),
+    UFFD_HUGETLB("UFFDIO_COPY on hugetlb", "setup hugetlb=CONT; mmap; uffd.register; uffd.copy", ""),
+    THP_SPLIT("splitting a THP", "setup pages=512 order=PMD; mmap len=512; store; split", "thp_split_page"),
+    COLLAPSE("MADV_COLLAPSE", "setup pages=512 order=PMD; thp; mmap len=512; store; collapse len=512", ""),
+    COLLAPSE_SHMEM(
+            "MADV_COLLAPSE on shmem",
+            "setup pages=512 order=PMD; thp; mmap len=512 map=shared; store; collapse len=512",
+            ""),
+    LAZY_FREE("reclaim after MADV_FREE", "mmap; store; madvise.free; madvise.pageout", "pglazyfreed"),
+    RECLAIM(
+            "reclaim from the LRU",
+            "setup pages=64; mmap len=64; store len=64 data=1; reclaim len=64; reclaim len=64",
+            "pswpout"),
+    RECLAIM_MGLRU(
+            "reclaim with MGLRU",
+            "setup pages=64 mglru=yes; mmap len=64; store len=64 data=1; reclaim len=64; reclaim len=64",
+            "pswpout"),
+
     ZSWAP("zswap", "zswap zswap=yes", arg(Arg.ZSWAP).or(calls(CallType.ZSWAP)));
 
     /** A call in a program with this setup. */
@@ -72,7 +91,18 @@ public enum Feature {
     private final String probe;
     private final Predicate<Use> needed;
 
+    private final String event;
+
     Feature(String text, String probe, Predicate<Use> needed) {
+        this(text, probe, needed, "");
+    }
+
+    Feature(String text, String probe, String event) {
+        this(text, probe, use -> false, event);
+    }
+
+    Feature(String text, String probe, Predicate<Use> needed, String event) {
+        this.event = event;
         this.text = text;
         this.probe = probe.startsWith("setup") ? probe : "setup; " + probe;
         this.needed = needed;
@@ -84,6 +114,11 @@ public enum Feature {
 
     String probe() {
         return probe;
+    }
+
+    /** The counter of {@code /proc/vmstat} that the probe must raise, or nothing. */
+    String event() {
+        return event;
     }
 
     boolean neededBy(Use use) {

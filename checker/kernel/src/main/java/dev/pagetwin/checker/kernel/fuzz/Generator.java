@@ -27,8 +27,6 @@ final class Generator {
     /** In a range of PMDs, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
-    private static final int CALLS_PER_LIFE_CYCLE = 40;
-
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
@@ -40,6 +38,7 @@ final class Generator {
     private final int wholeFoliosInEight;
     private final int maxAccess;
     private final boolean wide;
+    private final int callsPerChain;
     private final BitSet touched = new BitSet();
     private Memory memory;
     private Range focus = new Range(0, 0, 1);
@@ -55,14 +54,39 @@ final class Generator {
         this.singleAccesses = singleAccesses;
         this.memory = Memory.initial(setup);
         this.maxAccess = setup.get(Arg.PAGES) > 8 * MAX_ACCESS ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
+        this.callsPerChain = model.calls().isEmpty() ? dice.of(1, 1, 3, 40) : 40;
         this.wide = model.uses(Arg.WIDE) || dice.oneIn(setup.has(Arg.HUGETLB) ? 4 : 10);
         int files = setup.has(Arg.FILE) ? 40 : model.uses(Arg.MAP) ? 6 : dice.of(0, 0, 0, 2, 6, 40, 40);
         this.backings = new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
-        this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
+        this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         this.weights = Weights.draw(dice, setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses);
         weights[CallType.DETOUR.ordinal()] = wide ? 40 : 0;
+    }
+
+    /** The VMAs after the calls so far. */
+    Memory memory() {
+        return memory;
+    }
+
+    /** The pages of the last call, or mostly where it moved them. */
+    Range focus() {
+        return focus;
+    }
+
+    /** The part of a range that accesses use. */
+    Range accessed(Range range) {
+        return new Range(range.mm(), range.va(), Math.min(range.len(), maxAccess));
+    }
+
+    /** Draws a memory access, or another call. */
+    CallType type(boolean access) {
+        CallType type;
+        do {
+            type = TYPES[dice.weighted(weights)];
+        } while (type.access() != access);
+        return type;
     }
 
     int size() {
@@ -75,8 +99,8 @@ final class Generator {
         for (int attempt = 0; attempt < 20 * count && calls.size() < wanted; attempt++) {
             if (calls.isEmpty()) {
                 add(redraw(CallType.MMAP, new Range(0, 0, memory.pages())).with(Arg.PROT, "rw"));
-            } else if (dice.oneIn(CALLS_PER_LIFE_CYCLE / (maxAccess < MAX_ACCESS ? 6 : 1))) {
-                lifeCycle();
+            } else if (dice.oneIn(callsPerChain)) {
+                Chain.append(this, dice, singleAccesses);
             } else if (singleAccesses && dice.oneIn(3)) {
                 contend();
             } else {
@@ -98,56 +122,8 @@ final class Generator {
         return this;
     }
 
-    /**
-     * Takes a new folio through clean and dirty to swap and back, with random calls on the way. State such as a dirty bit
-     * shows only at the end of this chain, and random calls alone seldom leave a large folio whole for that long.
-     */
-    private void lifeCycle() {
-        int len = Math.min(1 << memory.setup().get(Arg.ORDER), memory.pages());
-        Range folio = new Range(draw(CallType.LOAD).mm(), dice.below(memory.pages() / len) * len, len);
-        Range accessed = new Range(folio.mm(), folio.va(), Math.min(len, maxAccess));
-        add(redraw(CallType.MMAP, folio).with(Arg.PROT, "rw"));
-        add(on(CallType.REMOVE, folio));
-        if (dice.oneIn(memory.vma(folio.mm(), folio.va()).fileBacked() ? 2 : 6)) {
-            disturb(folio, accessed, dice.of(0, 0, 1, 2));
-            add(on(CallType.LOAD, folio));
-        } else {
-            add(redraw(CallType.STORE, accessed));
-            if (len <= MAX_ACCESS && dice.oneIn(2) || !add(on(CallType.FREE, folio))) {
-                add(on(CallType.PAGEOUT, folio));
-                disturb(folio, accessed, dice.of(0, 0, 1));
-                add(on(CallType.LOAD, folio));
-            }
-        }
-        disturb(folio, accessed, dice.of(0, 1));
-        if (memory.alive(folio.mm())) {
-            Range page = accessed.page(dice.below(accessed.len()));
-            if (!dice.oneIn(3) || !add(redraw(CallType.STG, page))) {
-                add(redraw(CallType.STORE, page));
-            }
-        }
-        disturb(folio, accessed, dice.of(0, 1, 1, 2));
-        evict(folio);
-        add(on(CallType.READ, accessed));
-    }
-
-    /** Appends calls that are not accesses. */
-    private void disturb(Range folio, Range accessed, int count) {
-        for (int left = count, attempt = 0; left > 0 && attempt < 20 && memory.alive(folio.mm()); attempt++) {
-            CallType type = TYPES[dice.weighted(weights)];
-            if (!type.access()) {
-                propose(redraw(
-                        type,
-                        type == CallType.COLLAPSE || dice.oneIn(2)
-                                ? folio
-                                : accessed.page(dice.below(accessed.len()))));
-                left--;
-            }
-        }
-    }
-
     /** {@code MADV_PAGEOUT} only sees what is mapped. */
-    private void evict(Range range) {
+    void evict(Range range) {
         if (memory.alive(range.mm()) && !memory.hugetlb()) {
             if (memory.vma(range.mm(), range.va()).fileBacked()) {
                 add(on(CallType.POPULATE_READ, range));
@@ -233,7 +209,7 @@ final class Generator {
     }
 
     /** Adds a call, mostly after the calls that it needs in order to do something. */
-    private void propose(Call call) {
+    void propose(Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         boolean writes = call.type().takes(Arg.DATA) || call.type() == CallType.STG;
         if (call.type().takes(Arg.VA) && call.type() != CallType.MMAP && !dice.oneIn(8)) {
@@ -248,14 +224,21 @@ final class Generator {
         switch (call.type()) {
             case UFFD_MOVE -> {
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
-                    userfault(call, call.destination(), dice.oneIn(4) ? "wp" : "missing");
+                    userfault(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
                 }
             }
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON ->
                 userfault(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
             case UFFD_CONTINUE -> userfault(call, call.range(), "minor");
             case UFFD_PROTECT -> {
-                add(on(CallType.UFFD_REGISTER, call.range()).with(Arg.MODE, "wp"));
+                if (!vma.has(Vma.Flag.UFFD_WP) || !add(call)) {
+                    add(on(CallType.UFFD_REGISTER, dice.oneIn(3) ? sameVma(call) : call.range())
+                            .with(Arg.MODE, "wp"));
+                    add(call);
+                }
+            }
+            case FORK -> {
+                add(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
                 add(call);
             }
             case DMA ->
@@ -276,7 +259,8 @@ final class Generator {
         if (kernel.lacks(memory.setup(), call) != null) {
             return;
         }
-        if (call.type() == CallType.UFFD_MOVE && dice.oneIn(2)) {
+        if (call.type() == CallType.UFFD_MOVE
+                && (dice.oneIn(2) || !memory.vma(range.mm(), range.va()).anonymous())) {
             add(on(CallType.MMAP, range)
                     .with(Arg.MTE, memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)));
         } else if (!dice.oneIn(4) && (mode.equals("minor") || !add(on(CallType.REMOVE, range)))) {
@@ -289,7 +273,7 @@ final class Generator {
         }
     }
 
-    private Range sameVma(Call call) {
+    Range sameVma(Call call) {
         IntPredicate continues = va -> va > 0
                 && va < memory.pages()
                 && memory.vma(call.mm(), va)
@@ -306,12 +290,12 @@ final class Generator {
         return new Range(call.mm(), first, end - first);
     }
 
-    private static Call on(CallType type, Range range) {
+    static Call on(CallType type, Range range) {
         return Call.of(type).with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
     /** The process of the last call, or one time in {@code odds} any. */
-    private int process(int odds) {
+    int process(int odds) {
         int mm = dice.oneIn(odds) ? dice.below(Memory.PROCESSES) : focus.mm();
         while (!memory.alive(mm)) {
             mm = dice.below(Memory.PROCESSES);
@@ -365,6 +349,16 @@ final class Generator {
                 : Math.floorMod(dice.of(0, pages / 2) + dice.below(12) - 4, pages);
     }
 
+    /** Often right beside the source, where VMAs merge. */
+    private int destination(Range source) {
+        int to = source.va();
+        for (int attempt = 0; attempt < 6 && Math.abs(to - source.va()) < source.len(); attempt++) {
+            to = fit(
+                    dice.of(anyPage(), anyPage(), source.end(), Math.max(0, source.va() - source.len())), source.len());
+        }
+        return to;
+    }
+
     private int fit(int va, int len) {
         int aligned = Integer.bitCount(len) == 1 && !dice.oneIn(6) ? va & -len : va;
         return Math.min(aligned, memory.pages() - len);
@@ -375,9 +369,13 @@ final class Generator {
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
             case MM, VA, LEN, FAIL_NTH, RACE, KILL, DELAY -> call.get(arg);
-            case OFF -> fit(dice.oneIn(4) ? anyPage() : vma.fileBacked() ? vma.offset() : range.va(), range.len());
-            case TO -> type == CallType.MREMAP && dice.oneIn(8) ? range.va() : fit(anyPage(), range.len());
-            case GROW -> call.get(Arg.TO) == range.va() || dice.oneIn(8) ? dice.logarithmic(4) : 0;
+            case OFF ->
+                dice.oneIn(6)
+                        ? fit(anyPage(), range.len())
+                        : Math.min(vma.fileBacked() ? vma.offset() : range.va(), memory.pages() - range.len());
+            case TO -> type == CallType.MREMAP && dice.oneIn(8) ? range.va() : destination(range);
+            case CHILD -> (range.mm() + 1 + dice.below(Memory.PROCESSES - 1)) % Memory.PROCESSES;
+            case GROW -> call.get(Arg.TO) == range.va() || dice.oneIn(5) ? dice.logarithmic(4) : 0;
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : dice.below(2);
             case NORESERVE -> dice.oneIn(memory.unchecked() ? 3 : 20) ? 1 : 0;
             case GROWSDOWN -> memory.unchecked() && !memory.hugetlb() && !call.has(Arg.MAP) && dice.oneIn(4) ? 1 : 0;

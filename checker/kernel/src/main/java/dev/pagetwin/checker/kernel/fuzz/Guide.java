@@ -79,6 +79,11 @@ final class Guide {
         return marks.get(entry.instructions().get(0));
     }
 
+    /** Whether there is a patch to aim at, or an imported program to run. */
+    boolean urgent() {
+        return !marks.isEmpty() || !imported.isEmpty();
+    }
+
     void put(Corpus.Entry entry) {
         entries.add(entry);
     }

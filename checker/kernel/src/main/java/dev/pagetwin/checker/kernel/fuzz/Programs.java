@@ -70,7 +70,7 @@ final class Programs {
                         .finish(),
                 0,
                 races);
-        credit += cost - before;
+        credit += (cost - before) / (guide.urgent() ? 1 : 2);
     }
 
     private boolean useCorpus() {
@@ -103,10 +103,10 @@ final class Programs {
 
     /** Tests a program, and often again with races or failures from one call on. Returns whether all passed. */
     private boolean stress(Program program, int from, boolean races) {
-        boolean failures = !races && (program.uses(Arg.IO_ERRORS) || dice.oneIn(kernel.has(Feature.FAIL_NTH) ? 4 : 20));
+        boolean failures = !races && (program.uses(Arg.IO_ERRORS) || dice.oneIn(kernel.has(Feature.FAIL_NTH) ? 6 : 30));
         Outcome profile = test(program, races || failures);
         boolean passed = profile.failure() == null;
-        for (int i = 0; i < (races ? 3 : failures ? 1 : 0) && passed; i++) {
+        for (int i = 0; i < (races || failures ? 2 : 0) && passed; i++) {
             passed = test(
                                     races
                                             ? schedules.withRaces(profile, from)
@@ -221,7 +221,8 @@ final class Programs {
                     .filter(trait -> !trait.equals("file") && !fixed.contains(trait))
                     .toList();
             if (!removable.isEmpty()
-                    && !dice.oneIn(bug.count())
+                    && failure.source() != Failure.Source.LEAK
+                    && !dice.oneIn(Math.min(bug.count(), failure.crashed() ? 16 : 4))
                     && Signature.traits(program).containsAll(needed)) {
                 String trait = dice.of(removable);
                 List<Call> calls = program.calls().stream()

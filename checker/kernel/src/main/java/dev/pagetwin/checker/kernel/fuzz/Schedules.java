@@ -83,8 +83,13 @@ final class Schedules {
             }
             if (dice.oneIn(call.mm() > 0 || i == from ? 16 : 200)) {
                 calls.set(i, call.with(Arg.KILL, true).with(Arg.DELAY, delay(profile, i, CallType.EXIT)));
-            } else if (allocations && dice.oneIn(3)) {
-                calls.set(i, call.with(Arg.FAIL_NTH, dice.logarithmic(Math.min(2 + duration / 2000, 64))));
+            } else if (allocations && dice.oneIn(2)) {
+                int most = Math.min(2 + duration / 2000, 64);
+                calls.set(
+                        i,
+                        call.with(
+                                Arg.FAIL_NTH,
+                                dice.oneIn(2) ? dice.logarithmic(most) : 1 + dice.below(Math.min(most, 12))));
             }
         }
         return new Program(profile.program().setup(), calls).defined();

@@ -26,7 +26,7 @@ public final class Session implements Programs.Tester {
     private static final long FIRST_SLACK = 8;
     private static final long MAX_SLACK = 128;
     /** A known leak that keeps coming costs too much to trace each time. */
-    private static final int HITS_BEFORE_MUTING = 3;
+    private static final int HITS_BEFORE_MUTING = 2;
 
     private final Runner runner;
     private final Triage triage;

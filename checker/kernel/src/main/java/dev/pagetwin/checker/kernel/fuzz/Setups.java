@@ -26,7 +26,7 @@ final class Setups {
         drawn++;
         Call setup = geometry(system);
         int pages = setup.get(Arg.PAGES);
-        setup = setup.with(Arg.BELOW, dice.oneIn(4) ? pages / 2 : 0)
+        setup = setup.with(Arg.BELOW, dice.oneIn(2) ? 0 : setup.has(Arg.ORDER) ? pages / 2 : dice.below(pages))
                 .with(Arg.SLOW_IO, setup.is(Arg.SWAP, "loop") && dice.oneIn(2));
         setup = offer(setup, Arg.ZSWAP, dice.below(2));
         if (dice.oneIn(setup.has(Arg.HUGETLB) ? 2 : 6)) {
@@ -36,7 +36,7 @@ final class Setups {
             return setup;
         }
         setup = offer(setup, Arg.FILE, dice.oneIn(14) ? 1 : 0);
-        setup = offer(setup, Arg.IO_ERRORS, dice.oneIn(10) ? 1 : 0);
+        setup = offer(setup, Arg.IO_ERRORS, dice.oneIn(8) ? 1 : 0);
         boolean limited = dice.oneIn(12) && !setup.is(Arg.SWAP, "tiny") && pages <= 256;
         return offer(setup, Arg.LIMIT, limited ? 8 + pages / 2 + dice.below(pages) : 0);
     }
@@ -77,9 +77,9 @@ final class Setups {
         int cont = kernel.contOrder();
         int pmd = kernel.pmdOrder();
         int order = dice.of(2, 2, 3);
-        Call small = setup.with(Arg.PAGES, dice.of(2, 4, 8, 8, 16));
+        Call small = setup.with(Arg.PAGES, dice.of(4, 4, 8, 8, 16));
         Call large = setup.with(Arg.SMALLER, kernel.has(Feature.MTHP) && dice.oneIn(3));
-        Call chosen = switch (dice.weighted(30, 18, 18, 18, 13, 3)) {
+        Call chosen = switch (dice.weighted(30, 20, 12, 22, 13, 3)) {
             case 0 -> small;
             case 1 -> large.with(Arg.ORDER, order).with(Arg.PAGES, dice.of(2, 3) << order);
             case 2 -> large.with(Arg.ORDER, cont + dice.of(0, 0, 0, 1)).with(Arg.PAGES, dice.of(2, 2, 3) << cont);

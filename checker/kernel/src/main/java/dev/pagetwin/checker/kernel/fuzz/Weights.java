@@ -4,12 +4,38 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /** How often each type of call is drawn. Slow calls are rare. */
 final class Weights {
     private static final Set<CallType> ALWAYS =
-            EnumSet.of(CallType.READ, CallType.STORE, CallType.STG, CallType.PAGEOUT);
+            EnumSet.of(CallType.READ, CallType.STORE, CallType.STG, CallType.PAGEOUT, CallType.COLLAPSE);
+
+    private static final Set<CallType> IGNORE_HUGETLB = EnumSet.of(
+            CallType.PAGEOUT,
+            CallType.COLD,
+            CallType.WILLNEED,
+            CallType.FREE,
+            CallType.KSM,
+            CallType.SWAPOFF,
+            CallType.ZSWAP,
+            CallType.TUNE,
+            CallType.UFFD_MOVE);
+
+    /** Calls that work on the same state. A program stresses one family. */
+    private static final List<Set<CallType>> FAMILIES = List.of(
+            EnumSet.range(CallType.UFFD_REGISTER, CallType.UFFD_CLOSE),
+            EnumSet.of(CallType.MMAP, CallType.MUNMAP, CallType.MPROTECT, CallType.MREMAP, CallType.MLOCK),
+            EnumSet.of(
+                    CallType.PAGEOUT,
+                    CallType.RECLAIM,
+                    CallType.FREE,
+                    CallType.COLD,
+                    CallType.WILLNEED,
+                    CallType.SWAPOFF),
+            EnumSet.of(CallType.FORK, CallType.KSM, CallType.PIN, CallType.HOLD, CallType.MIGRATE),
+            EnumSet.of(CallType.PUNCH, CallType.TRUNCATE, CallType.FALLOCATE, CallType.SPLIT, CallType.COLLAPSE));
 
     private Weights() {}
 
@@ -26,12 +52,14 @@ final class Weights {
                 case STORE -> 130;
                 case STG -> unchecked || huge ? 30 : 100;
                 case LOAD, LDG -> singleAccesses ? 100 : 40;
-                case PAGEOUT -> setup.has(Arg.HUGETLB) ? 2 : huge ? 20 : 80;
-                case MPROTECT, MREMAP, MMAP -> 50;
+                case PAGEOUT -> huge ? 20 : 60;
+                case MREMAP -> 70;
+                case MPROTECT -> 40;
+                case MMAP, MLOCK, HOLD -> 20;
                 case DONTNEED, FREE, UFFD_MOVE, UFFD_PROTECT, WILLNEED, DMA -> 30;
                 case MIGRATE, MUNMAP, COLD, FORK -> huge || setup.has(Arg.HUGETLB) ? 50 : 24;
                 case REMOVE, PUNCH, FILE_READ, FILE_WRITE -> files ? 24 : 0;
-                case TRUNCATE, FALLOCATE, UFFD_CONTINUE -> files ? 16 : 0;
+                case TRUNCATE, FALLOCATE, UFFD_CONTINUE -> files ? 24 : 0;
                 case FILE_SYNC -> setup.has(Arg.FILE) ? 30 : 0;
                 case FILE_SPLICE -> files ? 6 : 0;
                 case MUNMAP_ALL -> 0;
@@ -41,23 +69,27 @@ final class Weights {
                 case MEM_READ, MEM_WRITE, TUNE -> 5;
                 case SPLIT -> setup.has(Arg.ORDER) ? 20 : 0;
                 case THP, HUGEPAGE, NOHUGEPAGE -> setup.has(Arg.ORDER) ? 5 : 0;
-                case COLLAPSE -> huge ? 60 : 0;
+                case COLLAPSE -> huge ? 80 : 0;
                 case KHUGEPAGED -> huge ? 10 : 0;
-                case KSM -> fewValues ? 16 : 1;
+                case KSM -> fewValues && !huge ? 60 : 1;
                 case SWAPOFF, PTRACE_PEEK, PTRACE_POKE, VMLCK, UNMERGEABLE, UNPIN -> 5;
                 case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK -> 4;
-                case SOFT_OFFLINE, SHRINK_SLAB, FORK_IDLE -> setup.has(Arg.POOL) ? 3 : 1;
+                case SOFT_OFFLINE, SHRINK_SLAB, FORK_IDLE -> setup.has(Arg.POOL) ? 6 : 2;
                 case COMPACT -> dice.oneIn(8) ? 1 : 0;
                 default -> 10;
             };
+            weight = setup.has(Arg.HUGETLB) && IGNORE_HUGETLB.contains(type) ? Math.min(weight, 1) : weight;
             boolean kept = ALWAYS.contains(type) || dice.below(8) < keptInEight + (weight >= 16 ? 2 : 0);
             weights[type.ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
         }
+        for (CallType type : dice.of(FAMILIES)) {
+            weights[type.ordinal()] *= 3;
+        }
         // Calls that are of little use alone bring their partners.
         follow(weights, CallType.FORK, CallType.EXIT, 4);
-        follow(weights, CallType.FORK, CallType.RECLAIM, 4);
+        follow(weights, CallType.FORK, CallType.RECLAIM, setup.has(Arg.HUGETLB) ? 100 : 3);
         follow(weights, CallType.DMA, CallType.PIN, 3);
-        follow(weights, CallType.MLOCK, CallType.MUNLOCK, 1);
+        follow(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
         return weights;
     }
 
