@@ -63,6 +63,13 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-kernel</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-models</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.options.SeedChoice;
 import dev.pagetwin.checker.run.RandomCheck;
 import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.target.Output;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,14 +54,16 @@ final class CheckCommand extends Command {
     @Option(
             names = "--resume",
             paramLabel = "DIR",
-            description = "Save progress to DIR every minute, and continue the run saved there.")
+            description =
+                    "Save progress to DIR every minute (on a kernel: every round), and continue the run saved there.")
     private @Nullable Path resume;
 
     @Option(
             names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Search threads. Default: 1, or one per CPU with --kernel, --linux or --resume.")
+            description = "Search threads. Default: 1, or one per CPU with --kernel, --linux or --resume. "
+                    + "For a kernel on Spark: the number of guests.")
     private @Nullable Integer threads;
 
     @Mixin
@@ -92,17 +95,25 @@ final class CheckCommand extends Command {
 
     @Override
     public Integer call() {
-        target.validate(this, "--resume", "--preset", "--races", "--engine");
-        if (resume != null || threads != null) {
+        target.validate(this, "--preset", "--races", "--shards");
+        boolean kernel = target.wholeKernel();
+        if (!kernel && (resume != null || threads != null)) {
             reject("with --resume or --threads", "--engine", "--master", "--shards", "--conf");
         }
+        if (kernel && resume != null) {
+            // Before a kernel is built.
+            Output.checkWritable(resume);
+        }
         // A fixed default would publish a way to trigger whatever it finds in released kernels.
-        long seed = chance.seedOr(target.wholeKernel() ? new SplittableRandom().nextInt(1_000_000) : 0);
+        long seed = chance.seedOr(kernel ? new SplittableRandom().nextInt(1_000_000) : 0);
         return reports.run(this, effort.budget(), seed, threads, out, context -> {
-            try (@Nullable Cluster cluster = engine.connect(effort)) {
+            try (@Nullable Cluster cluster = kernel ? engine.connect() : engine.connect(effort)) {
                 RandomCheck.Settings settings =
                         new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
-                return target.open(this, context, settings, null).check(context);
+                return (kernel
+                                ? target.openKernel(this, context, settings, cluster)
+                                : target.open(this, context, settings, null))
+                        .check(context);
             }
         });
     }

@@ -65,7 +65,8 @@ final class SetupCommand extends Command {
         if (clean) {
             reject("with --clean", "--kconfig", "--kernel", "--qemu", "--mirror", "--allow-expired");
             BuildCache builds = new BuildCache(choice.cache().root());
-            say("freed " + Directories.megabytes(builds.clean()) + " in " + builds.root());
+            say("freed " + Directories.megabytes(builds.clean()) + " in "
+                    + choice.cache().root());
             return ExitCode.PASS;
         }
         String config = kconfig;

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.run.KernelTarget;
 import dev.pagetwin.checker.run.LinuxTarget;
 import dev.pagetwin.checker.run.RandomCheck;
 import dev.pagetwin.checker.run.Remote;
+import dev.pagetwin.checker.run.SearchSettings;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
@@ -61,10 +62,17 @@ final class TargetOptions {
     }
 
     Target open(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Explorer exhaustive) {
-        Path tree = design.tree();
-        if (!kernel.given() && tree == null) {
+        if (!wholeKernel()) {
             return new DesignTarget(design.selected(), settings, exhaustive);
         }
+        return openKernel(command, context, settings, null);
+    }
+
+    /** The target of {@code --kernel} or {@code --linux}. */
+    Target openKernel(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
+        Path tree = design.tree();
+        boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
+        SearchSettings search = new SearchSettings(cache.cache(), kernel.mirror(), seeded, settings.resume(), cluster);
         Path directory = settings.counterexamples();
         List<Path> regressions = command instanceof CheckCommand
                 ? CexFiles.below(directory == null ? Counterexamples.directory() : directory)
@@ -73,7 +81,7 @@ final class TargetOptions {
             return new LinuxTarget(
                     linux.request(tree, design.patch(), kernel, settings.verbose()),
                     kernel.setup(cache.cache(), command, context.progress()),
-                    cache.cache(),
+                    search,
                     regressions);
         }
         Setup.Prepared prepared = kernel.prepare(cache.cache(), command, context.progress());
@@ -82,7 +90,7 @@ final class TargetOptions {
                 null,
                 kernel.words(),
                 kernel.stock() ? KernelTarget.knownIn(prepared.image().name()) : List.of(),
-                cache.cache().privateDirectory(),
+                search,
                 regressions,
                 settings.verbose(),
                 kernel.failFast());
@@ -104,6 +112,6 @@ final class TargetOptions {
 
     @Nullable
     Remote on(@Nullable Cluster cluster) {
-        return design.on(cluster);
+        return wholeKernel() ? null : design.on(cluster);
     }
 }

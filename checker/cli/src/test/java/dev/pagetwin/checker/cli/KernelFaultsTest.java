@@ -9,6 +9,7 @@ import dev.pagetwin.checker.kernel.fuzz.Finding;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -215,6 +216,44 @@ class KernelFaultsTest {
         }
         assertThat(runs.get(0).get().code()).isEqualTo(ExitCode.FAIL);
         assertThat(runs.get(0).get()).isEqualTo(runs.get(1).get());
+    }
+
+    @Test
+    void theCorpusIsImportedUnlessASeedIsGiven() throws IOException {
+        Path file = cache.resolve("corpus/4k.txt");
+        Output.write(file, "setup; mmap\ndamaged\n");
+        assertThat(check("none", "--seed=1").words()).contains("the cache is not used (--seed)");
+        assertThat(file).hasContent("setup; mmap\ndamaged");
+
+        Ran ran = check("none");
+        inconclusive(ran, "only 0 calls judged");
+        assertThat(ran.words()).contains("1 programs from the cache", file + ": damaged or outdated lines dropped: 1");
+        // No program finishes on this kernel, so it must not cost the corpus any.
+        assertThat(file).content().contains("setup; mmap").doesNotContain("damaged");
+        assertThat(Files.getPosixFilePermissions(file.getParent()))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+
+        assertThat(Ran.of("list", "builds", "--cache", cache).out())
+                .contains(file.getParent().toString());
+        Ran.of("setup", "--clean", "--cache", cache);
+        assertThat(file).doesNotExist();
+    }
+
+    @Test
+    void aCampaignResumesWithItsSeedAndFailuresThoughTheCorpusIsUnwritable() throws IOException {
+        Files.createFile(cache.resolve("corpus"));
+        Ran first = check("warn", "--resume", out);
+        assertThat(first.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(first.out()).containsOnlyOnce("4k.txt: cannot be updated");
+        assertThat(Files.getPosixFilePermissions(out.resolve("private")))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        List<Path> files = privateFiles();
+        Files.delete(files.get(0));
+
+        assertThat(check("warn", "--resume", out).out())
+                .contains("resumed after")
+                .endsWith(first.out().substring(first.out().indexOf("searched")));
+        assertThat(privateFiles()).isEqualTo(files);
     }
 
     @Test

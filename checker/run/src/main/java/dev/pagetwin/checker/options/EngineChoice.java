@@ -54,11 +54,16 @@ public final class EngineChoice {
                     "--engine " + engine + ": found no --steps, expected a number of them: how far a time goes "
                             + "depends on the machines");
         }
-        return connect(null, Duration.ZERO);
+        return connect();
+    }
+
+    /** The cluster for independent jobs, or null for a local search. */
+    public @Nullable Cluster connect() {
+        return connect(null, null);
     }
 
     /** The cluster, or null for a local search. */
-    public @Nullable Cluster connect(@Nullable String checkpoint, Duration every) {
+    public @Nullable Cluster connect(@Nullable String checkpoint, @Nullable Duration every) {
         if (isLocal()) {
             checkLocal();
             return null;

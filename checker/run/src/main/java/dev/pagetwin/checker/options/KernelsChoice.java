@@ -3,6 +3,7 @@ package dev.pagetwin.checker.options;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.BuiltKernel;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.stop.Unsupported;
@@ -68,6 +69,10 @@ public final class KernelsChoice {
             command.err().flush();
         };
         return new Setup(cache, mirror.mirror(), say, doing -> progress.at(doing, 0, 0), command.stop());
+    }
+
+    public Mirror mirror() {
+        return mirror.mirror();
     }
 
     String append() {

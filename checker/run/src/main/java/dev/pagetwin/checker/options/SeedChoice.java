@@ -9,7 +9,8 @@ public final class SeedChoice {
             names = "--seed",
             paramLabel = "N",
             converter = Converters.Seed.class,
-            description = "Random seed. Default: 0, and a new one for each run on a whole kernel.")
+            description = "Random seed. Default: 0. On a whole kernel the default is a new seed and the cached corpus; "
+                    + "with --seed the corpus starts empty.")
     private @Nullable Long seed;
 
     public long seed() {

@@ -14,9 +14,7 @@ import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 
@@ -66,8 +64,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
 
     static void createPrivate(Path directory) {
         try {
-            Files.setPosixFilePermissions(
-                    Files.createDirectories(directory), PosixFilePermissions.fromString("rwx------"));
+            Directories.createPrivate(directory);
         } catch (IOException e) {
             throw new BadInput(directory + ": cannot be written, " + Output.reason(e));
         }
@@ -112,7 +109,8 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         Finding finding = bug.finding();
         Failure failure = finding.failure();
         boolean certain = bug.confirmed() || bug.known();
-        String note = certain ? "" : "; not confirmed from a fresh boot, found with --seed " + context.seed();
+        String seed = target.search().repeatable(context) ? ", found with --seed " + context.seed() : "";
+        String note = certain ? "" : "; not confirmed from a fresh boot" + seed;
         // Without a reproducer, a pass of the base does not show that the patch is the cause.
         Verdict verdict = certain || target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         TestResult test = withheld(finding)

@@ -122,6 +122,7 @@ final class KernelRun {
 
     /** Replays and searches. The default search is doubled if its coverage is {@code incomplete}. */
     void check(Predicate<BitSet> incomplete) {
+        KernelCampaign state = new KernelCampaign(campaign, target.search(), context);
         List<TestResult> replayed =
                 replayAll(target.regressions().stream().map(KernelInput::read).toList(), true);
         summary.replayed(replayed);
@@ -132,8 +133,9 @@ final class KernelRun {
         }
         Long steps = context.budget().steps();
         long calls = steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE;
-        KernelMonitor monitor = new KernelMonitor(context, failures, calls);
-        Search.Result search = search(Search.Result.initial(List.of()), calls, monitor);
+        KernelMonitor monitor = new KernelMonitor(context, failures, state::save);
+        Search.Engine engine = target.search().engine(state.start().width());
+        Search.Result search = search(state.campaign(), state.start().result(), calls, engine, monitor);
         if (context.budget().equals(Budget.DEFAULT)
                 && !monitor.enough()
                 && regressions.isEmpty()
@@ -141,8 +143,7 @@ final class KernelRun {
                 && search.bugs().stream().allMatch(Bug::known)
                 && incomplete.test(runner.coverage())) {
             summary.line("extended", "the search was doubled for hunks that it had not reached");
-            monitor.restart();
-            search = search(search, 2 * calls, monitor);
+            search = search(state.campaign(), search, 2 * calls, engine, monitor);
         }
         search.errors().stream().distinct().forEach(error -> summary.add(guestError(error, context)));
         if (search.errors().isEmpty() && context.stop().requested()) {
@@ -155,21 +156,16 @@ final class KernelRun {
                 summary.add(noted(bug, failures.found(bug)));
             }
         }
-        summary.searched(campaign, search);
-        if (search.errors().isEmpty()) {
-            monitor.discardAll();
-        }
+        state.describe(summary);
+        summary.searched(state.campaign(), search);
+        monitor.end(search);
         monitor.unshrunk().forEach(summary::unshrunk);
     }
 
-    private Search.Result search(Search.Result start, long calls, Search.Monitor monitor) {
-        Integer threads = context.threads();
-        Search.Result result = Search.run(
-                campaign,
-                start,
-                calls,
-                new Search.Threads(threads == null ? Runtime.getRuntime().availableProcessors() : threads),
-                monitor);
+    private Search.Result search(
+            Campaign of, Search.Result start, long calls, Search.Engine engine, KernelMonitor monitor) {
+        monitor.begin(start, calls);
+        Search.Result result = Search.run(of, start, calls, engine, monitor);
         runner.coverage().or(result.coverage());
         return result;
     }
@@ -199,9 +195,10 @@ final class KernelRun {
             }
         }
         runner.close();
-        KernelMonitor monitor = new KernelMonitor(context, failures, DEFAULT_CALLS);
-        Search.Result search = search(Search.Result.initial(List.of()), DEFAULT_CALLS, monitor);
-        monitor.discardAll();
+        KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
+        Search.Engine engine = target.search().engine(target.search().width(context));
+        Search.Result search = search(campaign, Search.Result.initial(List.of()), DEFAULT_CALLS, engine, monitor);
+        monitor.end(search);
         search.errors().forEach(error -> summary.add(guestError(error, context)));
         search.bugs().forEach(bug -> found.add(bug.finding()));
         List<KernelCex> confirmed = new ArrayList<>();

@@ -58,6 +58,10 @@ final class KernelSummary {
         line(label, String.format(Locale.ROOT, format, values));
     }
 
+    void problem(Path file, String text) {
+        lines.add(Output.oneLine(file + ": " + text));
+    }
+
     void unshrunk(Path file) {
         lines.add("a failure was not shrunk; written to " + file);
     }

@@ -16,7 +16,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param base the kernel without the patch under test, or null: a failure that it has too is known
  * @param options the options that select this kernel, for the replay command
  * @param known the baselines to use if the user gives none
- * @param privateDirectory where possible security bugs go, unless the patch under test is shown to cause them
  * @param regressions the counterexamples that a check replays first
  * @param failFast whether the search ends at the first new failure that is confirmed
  */
@@ -25,7 +24,7 @@ public record KernelTarget(
         @Nullable VmConfig base,
         String options,
         List<Path> known,
-        Path privateDirectory,
+        SearchSettings search,
         List<Path> regressions,
         boolean verbose,
         boolean failFast)
@@ -35,6 +34,11 @@ public record KernelTarget(
     public static List<Path> knownIn(String release) {
         Path file = Counterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
         return Files.isRegularFile(file) ? List.of(file) : List.of();
+    }
+
+    /** Where possible security bugs go, unless the patch under test is shown to cause them. */
+    Path privateDirectory() {
+        return search.cache().privateDirectory();
     }
 
     @Override

@@ -192,7 +192,7 @@ final class LinuxRun {
                 base == null ? null : base.vm(),
                 request.words(),
                 known,
-                target.cache().privateDirectory(),
+                target.search(),
                 target.regressions(),
                 request.verbose(),
                 failFast);

@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param regressions the counterexamples that a check replays first
  */
-public record LinuxTarget(Request request, Setup setup, KernelCache cache, List<Path> regressions) implements Target {
+public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions)
+        implements Target {
     /**
      * The user's options.
      *
@@ -36,6 +37,10 @@ public record LinuxTarget(Request request, Setup setup, KernelCache cache, List<
             @Nullable Path lcov,
             boolean verbose,
             boolean failFast) {}
+
+    KernelCache cache() {
+        return search.cache();
+    }
 
     @Override
     public RunResult check(RunContext context) {

@@ -2,11 +2,17 @@ package dev.pagetwin.checker.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fuzz.Bug;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
+import dev.pagetwin.checker.kernel.fuzz.Corpus;
 import dev.pagetwin.checker.kernel.fuzz.Failure;
 import dev.pagetwin.checker.kernel.fuzz.Feature;
 import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.fuzz.Statistics;
 import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
@@ -98,11 +104,24 @@ class PatchVerdictTest {
 
     @Test
     void aCrashReachesTheOutputOnlyOnceThePatchIsShownToCauseIt() {
-        new KernelMonitor(failures().context(), failures(), 1).save(crash());
+        new KernelMonitor(failures().context(), failures(), round -> {}).save(crash());
         assertThat(exitCode(found(false, false))).isEqualTo(3);
         assertThat(found(true, true).detail()).doesNotContain("mmap");
         assertThat(temp.resolve("out")).doesNotExist();
         assertThat(found(true, false).counterexample()).hasParent(temp.resolve("out"));
+    }
+
+    @Test
+    void aShrunkFailureIsOnDiskUntilTheFinalOnesAreWritten() {
+        KernelMonitor monitor = new KernelMonitor(failures().context(), failures(), round -> {});
+        Bug bug = new Bug(crash().signature(), crash(), true, false, 1);
+        Search.Result result = new Search.Result(List.of(bug), new Statistics(), new BitSet(), Corpus.EMPTY, List.of());
+        monitor.found(bug);
+        monitor.checkpoint(result);
+        assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
+        Path written = failures().found(bug).counterexample();
+        monitor.end(result);
+        assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
     }
 
     private static Finding crash() {
@@ -118,7 +137,16 @@ class PatchVerdictTest {
     private KernelFailures failures() {
         VmConfig vm = new VmConfig(temp, temp, temp, temp, 96, 1, "", new BitSet());
         return new KernelFailures(
-                new KernelTarget(vm, vm, "", List.of(), temp.resolve("private"), List.of(), false, false),
+                new KernelTarget(
+                        vm,
+                        vm,
+                        "",
+                        List.of(),
+                        new SearchSettings(
+                                KernelCache.at(temp), new Mirror(null, Mirror.KEYRING, false), false, null, null),
+                        List.of(),
+                        false,
+                        false),
                 KERNEL,
                 new RunContext(
                         Budget.DEFAULT,

@@ -15,12 +15,15 @@ import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A {@link Cluster} backed by a Spark context. */
@@ -40,7 +43,8 @@ final class SparkCluster implements Cluster {
     SparkCluster(JavaSparkContext spark, ClusterOptions terms, boolean local, @Nullable Path directory)
             throws ClusterException {
         this.spark = spark;
-        this.safety = new SparkSearch.Safety(directory != null, terms.every());
+        Duration every = terms.every();
+        this.safety = new SparkSearch.Safety(directory != null, every == null ? Duration.ZERO : every);
         this.directory = directory;
         // With one shard per thread, threads would idle at the end of each level.
         int enough = local ? Math.min(2 * spark.defaultParallelism(), PARTITIONS) : PARTITIONS;
@@ -93,6 +97,22 @@ final class SparkCluster implements Cluster {
         }
     }
 
+    @Override
+    public int cores() {
+        return spark.defaultParallelism();
+    }
+
+    @Override
+    public Job<byte[]> share(byte[] data) {
+        Broadcast<byte[]> shared = spark.broadcast(data);
+        return shared::value;
+    }
+
+    @Override
+    public Callback callback(UnaryOperator<String> handler) {
+        return Callbacks.open(handler);
+    }
+
     private static byte[] done(byte[] job) {
         return bytes(((Job<?>) object(job)).run());
     }
@@ -135,7 +155,7 @@ final class SparkCluster implements Cluster {
             if (cause instanceof ClusterException known) {
                 return known;
             }
-            if (cause instanceof RuntimeException own && isOurs(own)) {
+            if (cause instanceof RuntimeException own && !(own.getCause() instanceof ClusterException) && isOurs(own)) {
                 throw own;
             }
         }

@@ -58,7 +58,7 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = conf(terms);
         String master = conf.get("spark.master");
         boolean reliable = terms.checkpoint() != null;
-        if (!isLocal(master) && !reliable) {
+        if (!isLocal(master) && !reliable && terms.every() != null) {
             throw new ClusterException(
                     "--master " + master + ": found no --checkpoint, expected a directory that all of its "
                             + "nodes share, to recover from executor failures");
@@ -86,6 +86,7 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = new SparkConf();
         terms.conf().forEach(conf::set);
         SETTINGS.forEach(conf::setIfMissing);
+        conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
         String master = terms.master();
         if (master != null) {
             conf.setMaster(master);

@@ -2,10 +2,13 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.fetch.FakeCache;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,6 +132,29 @@ class SparkCommandsTest {
                 Files.delete(there.resolve(bug));
             }
         }
+    }
+
+    @Test
+    void aKernelFailsAlike() throws IOException {
+        FakeCache.fill(temp);
+        Path caught = Files.createDirectory(temp.resolve("caught"));
+        Ran.committed(caught, "adi-zap-forgets-record");
+        List<String> check = List.of(
+                "check",
+                "--kernel=6.12",
+                "--append=warn",
+                "--steps=4",
+                "--seed=1",
+                "--cache=" + temp,
+                "--out=" + temp,
+                "--counterexamples=" + caught);
+        Ran here =
+                Ran.of(Stream.concat(check.stream(), Stream.of("--threads=2")).toArray());
+        assertThat(here.out()).contains("FAIL: WARNING in made_up");
+        assertThat(Ran.of(
+                        Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
+                                .toArray()))
+                .isEqualTo(here);
     }
 
     @Test

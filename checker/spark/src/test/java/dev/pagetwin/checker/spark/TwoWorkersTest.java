@@ -80,6 +80,13 @@ class TwoWorkersTest {
             }
             List<Cluster.Job<Integer>> jobs = List.of(() -> 1, () -> 2, () -> 3);
             assertThat(cluster.run(jobs)).containsExactly(1, 2, 3);
+            Cluster.Job<byte[]> shared = cluster.share(new byte[] {7});
+            try (Cluster.Callback driver = cluster.callback(
+                    text -> text + " at " + ProcessHandle.current().pid())) {
+                Cluster.Job<String> job = () -> driver.call("got " + shared.run()[0]);
+                assertThat(cluster.run(List.of(job)))
+                        .containsExactly("got 7 at " + ProcessHandle.current().pid());
+            }
         }
         try (Stream<Path> left = Files.list(saved())) {
             assertThat(left).as("checkpoints").isEmpty();

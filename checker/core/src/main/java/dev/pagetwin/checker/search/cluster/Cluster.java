@@ -6,6 +6,7 @@ import dev.pagetwin.checker.engine.SearchResult;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** A connection to a compute cluster. */
 public interface Cluster extends AutoCloseable {
@@ -30,8 +31,25 @@ public interface Cluster extends AutoCloseable {
      */
     <T extends Serializable> List<T> run(List<? extends Job<T>> jobs) throws IOException;
 
+    /** The number of jobs that the workers can run at a time. */
+    int cores();
+
+    /** Sends data to each worker only once. Jobs can carry the result, and run it to get the data. */
+    Job<byte[]> share(byte[] data);
+
+    /** Lets running jobs call a function in this process, until the callback is closed here. */
+    Callback callback(UnaryOperator<String> handler);
+
     @Override
     void close();
+
+    /** A function of the driver that a job can carry. */
+    interface Callback extends Serializable, AutoCloseable {
+        String call(String message);
+
+        @Override
+        void close();
+    }
 
     /** A job for a remote worker. */
     @FunctionalInterface

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.build;
 
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.fuzz.CorpusFile;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.File;
@@ -15,17 +16,19 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** The built kernels and their workspaces, in {@code builds} below the cache directory. */
+/** The built kernels and their workspaces, in {@code builds} below the cache directory, and the corpus. */
 public final class BuildCache {
     /** Closing any channel to a file drops the process's lock on it, so threads must exclude each other first. */
     private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
 
     private final Path root;
+    private final Path corpus;
 
-    /** A kernel or a workspace. */
+    /** A kernel, a workspace or the corpus. */
     public record Entry(Path directory, String description, long bytes) {}
 
     public BuildCache(Path cacheDirectory) {
+        corpus = cacheDirectory.resolve(CorpusFile.DIRECTORY);
         try {
             root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
         } catch (IOException e) {
@@ -60,6 +63,9 @@ public final class BuildCache {
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));
         }
+        if (Files.exists(corpus)) {
+            entries.add(new Entry(corpus, "corpus of the search", size(corpus.toFile())));
+        }
         return entries;
     }
 
@@ -74,9 +80,9 @@ public final class BuildCache {
                 : Stream.of(children).mapToLong(BuildCache::size).sum();
     }
 
-    /** Deletes all builds and returns the bytes freed. Stops at a workspace that is in use. */
+    /** Deletes all builds and the corpus, and returns the bytes freed. Stops at a workspace that is in use. */
     public long clean() {
-        long bytes = size(root.toFile());
+        long bytes = size(root.toFile()) + size(corpus.toFile());
         try {
             Directories.delete(root.resolve("trash"));
             for (Path workspace : Directories.directories(workspaces())) {
@@ -86,6 +92,7 @@ public final class BuildCache {
             }
             discard(kernels());
             discard(indexes());
+            Directories.delete(corpus);
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be cleaned, " + Output.reason(e));
         }

@@ -7,12 +7,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /** Names for contents. */
-final class Digest {
+public final class Digest {
     private static final int BYTES = 12;
 
     private Digest() {}
 
-    static String of(byte[] bytes) {
+    public static String of(byte[] bytes) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, BYTES);
         } catch (NoSuchAlgorithmException e) {
@@ -20,7 +20,7 @@ final class Digest {
         }
     }
 
-    static String of(String... parts) {
+    public static String of(String... parts) {
         return of(String.join("\0", parts).getBytes(UTF_8));
     }
 }

@@ -98,6 +98,19 @@ public final class Setup {
         return locked(() -> configure(qemu(), image, megabytes));
     }
 
+    /** A guest of another machine, with local copies of its files, and this machine's QEMU and plugin. */
+    public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+        return locked(() -> new VmConfig(
+                qemu(),
+                new GuestFiles(cache).plugin(),
+                image,
+                initramfs,
+                vm.megabytes(),
+                vm.cpus(),
+                vm.parameters(),
+                vm.marks()));
+    }
+
     /** The value for kbuild's {@code CROSS_COMPILE}. */
     public String crossPrefix() {
         return locked(() -> compiler().prefix());

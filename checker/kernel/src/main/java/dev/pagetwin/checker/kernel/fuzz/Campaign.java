@@ -17,4 +17,13 @@ public record Campaign(
         long seed,
         List<Signature> baseline,
         @Nullable VmConfig base,
-        boolean guided) {}
+        boolean guided) {
+    public Campaign withSeed(long seed) {
+        return new Campaign(vm, kernel, seed, baseline, base, guided);
+    }
+
+    /** The same campaign with another machine's copies of the guests. */
+    public Campaign on(VmConfig vm, @Nullable VmConfig base) {
+        return new Campaign(vm, kernel, seed, baseline, base, guided);
+    }
+}

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public record Corpus(List<Entry> entries, List<Program> imported) {
     public static final Corpus EMPTY = new Corpus(List.of(), List.of());
 
-    private static final int MAX_EXPORTED = 2000;
+    static final int MAX_EXPORTED = 2000;
 
     /**
      * A program whose last step was the first to run some instructions.

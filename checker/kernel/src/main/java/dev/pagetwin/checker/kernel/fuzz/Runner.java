@@ -43,7 +43,7 @@ public final class Runner implements AutoCloseable {
         private static final long serialVersionUID = 1L;
         private final transient Failure failure;
 
-        Crash(Failure failure) {
+        public Crash(Failure failure) {
             super(failure.text());
             this.failure = failure;
         }

@@ -22,8 +22,18 @@ public final class Search {
 
     private static final long MIN_CALLS_PER_SESSION = 10_000;
 
+    /** The speed of one guest on a busy machine, boots included. It is assumed until a round has been timed. */
+    private static final double CALLS_PER_MILLISECOND = 0.05;
+
+    private static final long MIN_CALLS_PER_TIMED_SESSION = 500;
+
     /** The input of one {@link Session}: its share of the corpus, and the coverage and bugs of all earlier rounds. */
-    public record Task(int number, long calls, Corpus corpus, BitSet reached, List<Bug> bugs) {}
+    public record Task(int number, long calls, Corpus corpus, BitSet reached, List<Bug> bugs) {
+        /** The result if the session cannot run. */
+        public Result failed(String error) {
+            return new Result(List.of(), new Statistics(), new BitSet(), corpus, List.of(error));
+        }
+    }
 
     /** Runs sessions. */
     public interface Engine {
@@ -59,6 +69,11 @@ public final class Search {
         /** Whether to start no further program. */
         boolean enough();
 
+        /** The rest of the time budget, or {@link Long#MAX_VALUE} if there is none. */
+        default long millisLeft() {
+            return Long.MAX_VALUE;
+        }
+
         /** Whether failures are shrunk and confirmed. A benchmark of the search has no use for that. */
         default boolean shrinks() {
             return true;
@@ -67,7 +82,10 @@ public final class Search {
         /** A failure has been shrunk and classified. */
         default void found(Bug bug) {}
 
-        /** A round has ended. A search that starts from this result goes on as this one does. */
+        /**
+         * A round has ended without an interrupt or a failure of QEMU. A search that starts from this result goes on as
+         * this one does.
+         */
         default void checkpoint(Result result) {}
 
         /** This much of the budget, in calls, was spent. */
@@ -140,16 +158,24 @@ public final class Search {
      */
     public static Result run(Campaign campaign, Result start, long calls, Engine engine, Monitor monitor) {
         Result result = start;
+        double speed = CALLS_PER_MILLISECOND * engine.width();
         while (result.statistics.get(Statistics.SPENT) < calls && result.errors.isEmpty() && !monitor.enough()) {
             long left = calls - result.statistics.get(Statistics.SPENT);
             // At least one session with zswap, and one without.
             int width = (int) Math.max(2, Math.min(engine.width(), left / MIN_CALLS_PER_SESSION));
+            long millis = monitor.millisLeft();
+            // A session that the clock cuts short never gets to its second CPU.
+            long inTime = Math.max(MIN_CALLS_PER_TIMED_SESSION, (long) (speed * millis / width));
+            long each = Math.min(Math.min(CALLS_PER_SESSION, inTime), 1 + (left - 1) / width);
             List<Task> tasks = new ArrayList<>();
             for (int i = 0; i < width; i++) {
-                tasks.add(result.task(i, width, Math.min(CALLS_PER_SESSION, 1 + (left - 1) / width)));
+                tasks.add(result.task(i, width, each));
             }
             result = result.plus(engine.run(campaign, tasks, monitor));
-            monitor.checkpoint(result);
+            speed = (double) each * width / Math.max(1, millis - monitor.millisLeft());
+            if (result.errors.isEmpty() && !monitor.requested()) {
+                monitor.checkpoint(result);
+            }
         }
         return result;
     }

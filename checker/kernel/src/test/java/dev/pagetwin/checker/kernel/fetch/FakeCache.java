@@ -9,12 +9,16 @@ import java.util.List;
 
 /** A cache with a kernel "6.12" that runs on {@link FakeQemu}, so that tests need only a JDK. */
 public final class FakeCache {
+    /** If this file is in the cache, the next QEMU deletes it and is killed. */
+    public static final String KILL_NEXT = "kill-next";
+
     private FakeCache() {}
 
     /** Each QEMU appends its process id to {@code pids} and its arguments to {@code arguments}, in the cache. */
     public static void fill(Path root) throws IOException {
         KernelCache cache = KernelCache.at(root);
         Output.write(cache.directoryOf("6.12").resolve("release"), "6.12.0");
+        Output.write(cache.directoryOf("6.12").resolve("Image"), "not a kernel");
         for (String program : List.of("plugin", "executor")) {
             Output.write(new GuestFiles(cache).path(program), "");
         }
@@ -22,6 +26,7 @@ public final class FakeCache {
                 Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM),
                 "echo $$ >>\"${0%/*}/../pids\"",
                 "echo \"$@\" >>\"${0%/*}/../arguments\"",
+                "if rm \"${0%/*}/../" + KILL_NEXT + "\" 2>/dev/null; then kill -9 $$; fi",
                 "exec " + BundledPrograms.quoted(System.getProperty("java.home") + "/bin/java")
                         + " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -cp "
                         + BundledPrograms.quoted(System.getProperty("java.class.path")) + " " + FakeQemu.class.getName()

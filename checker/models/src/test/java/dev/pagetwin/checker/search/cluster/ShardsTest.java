@@ -27,6 +27,7 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,6 +38,21 @@ class ShardsTest {
         @Override
         public String words() {
             return "copies";
+        }
+
+        @Override
+        public int cores() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Job<byte[]> share(byte[] data) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Callback callback(UnaryOperator<String> handler) {
+            throw new UnsupportedOperationException();
         }
 
         @Override

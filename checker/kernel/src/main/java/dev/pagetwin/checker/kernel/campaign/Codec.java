@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.kernel.campaign;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonParseException;
+import com.google.gson.TypeAdapter;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.function.Function;
+
+/** The records of a search as one line of JSON, with programs as text. */
+final class Codec {
+    private static final Gson GSON = new GsonBuilder()
+            .serializeNulls()
+            .disableHtmlEscaping()
+            .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
+            .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
+            .registerTypeAdapter(
+                    BitSet.class,
+                    asText(
+                            (BitSet bits) -> Base64.getEncoder().encodeToString(bits.toByteArray()),
+                            text -> BitSet.valueOf(Base64.getDecoder().decode(text))))
+            .create();
+
+    private Codec() {}
+
+    static String encode(Record value) {
+        return GSON.toJson(value);
+    }
+
+    /** Throws {@link JsonParseException} unless this version of pagetwin could have written the text. */
+    static <T extends Record> T decode(String text, Class<T> type) {
+        T value = GSON.fromJson(text, type);
+        // Gson ignores unknown and missing fields.
+        if (value == null || !encode(value).equals(text)) {
+            throw new JsonParseException("found other fields than those of " + type.getSimpleName());
+        }
+        return value;
+    }
+
+    private static <T> TypeAdapter<T> asText(Function<T, String> print, Function<String, T> parse) {
+        return new TypeAdapter<T>() {
+            @Override
+            public void write(JsonWriter out, T value) throws IOException {
+                out.value(print.apply(value));
+            }
+
+            @Override
+            public T read(JsonReader in) throws IOException {
+                try {
+                    return parse.apply(in.nextString());
+                } catch (IllegalArgumentException e) {
+                    throw new JsonParseException(e);
+                }
+            }
+        }.nullSafe();
+    }
+}

@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.spark;
+
+import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.search.cluster.ClusterException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import org.apache.spark.api.plugin.DriverPlugin;
+import org.apache.spark.api.plugin.ExecutorPlugin;
+import org.apache.spark.api.plugin.PluginContext;
+import org.apache.spark.api.plugin.SparkPlugin;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The plugin that lets a running job call the driver, over Spark's own connection. */
+public final class Callbacks implements SparkPlugin {
+    private static final Map<String, UnaryOperator<String>> HANDLERS = new ConcurrentHashMap<>();
+    private static volatile @Nullable PluginContext executor;
+
+    private record Handle(String id) implements Cluster.Callback {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String call(String message) {
+            PluginContext context = executor;
+            if (context == null) {
+                throw new IllegalStateException("this executor has not loaded pagetwin's plugin");
+            }
+            try {
+                return (String) context.ask(new String[] {id, message});
+            } catch (Exception e) {
+                throw new UncheckedIOException(
+                        new ClusterException("an executor cannot call the driver: " + SparkEngine.line(e)));
+            }
+        }
+
+        @Override
+        public void close() {
+            HANDLERS.remove(id);
+        }
+    }
+
+    static Cluster.Callback open(UnaryOperator<String> handler) {
+        Handle handle = new Handle(UUID.randomUUID().toString());
+        HANDLERS.put(handle.id(), handler);
+        return handle;
+    }
+
+    @Override
+    public DriverPlugin driverPlugin() {
+        return new DriverPlugin() {
+            @Override
+            public Object receive(Object message) {
+                String[] parts = (String[]) message;
+                UnaryOperator<String> handler = HANDLERS.get(parts[0]);
+                if (handler == null) {
+                    throw new IllegalStateException("the job has ended");
+                }
+                return handler.apply(parts[1]);
+            }
+        };
+    }
+
+    @Override
+    public ExecutorPlugin executorPlugin() {
+        return new ExecutorPlugin() {
+            @Override
+            public void init(PluginContext context, Map<String, String> settings) {
+                executor = context;
+            }
+        };
+    }
+}
