@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 public record Corpus(List<Entry> entries, List<Program> imported) {
     public static final Corpus EMPTY = new Corpus(List.of(), List.of());
 
-    static final int MAX_EXPORTED = 2000;
+    static final int MAX_EXPORTED = 1000;
+
+    /** Code that ran more often than this is found again without help. */
+    private static final int RARE = 10;
 
     /**
      * A program whose last step was the first to run some instructions.
@@ -58,9 +61,22 @@ public record Corpus(List<Entry> entries, List<Program> imported) {
                 Stream.concat(imported.stream(), other.imported.stream()).toList());
     }
 
+    private static boolean continues(Program longer, Program start) {
+        int size = start.calls().size();
+        return longer.calls().size() > size
+                && longer.setup().equals(start.setup())
+                && longer.calls().subList(0, size).equals(start.calls());
+    }
+
     /** The programs for a later run. The shortest come first, since it may not have the time for all. */
     public List<Program> exported() {
-        return Stream.concat(entries.stream().map(Entry::program), imported.stream())
+        List<Program> rare = entries.stream()
+                .filter(entry -> entry.trimmed() || entry.attention() <= RARE)
+                .map(Entry::program)
+                .toList();
+        Stream<Program> longest =
+                rare.stream().filter(program -> rare.stream().noneMatch(other -> continues(other, program)));
+        return Stream.concat(longest, imported.stream())
                 .distinct()
                 .sorted(Comparator.comparing(program -> program.calls().size()))
                 .limit(MAX_EXPORTED)

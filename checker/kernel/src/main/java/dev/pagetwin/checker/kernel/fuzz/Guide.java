@@ -75,7 +75,11 @@ final class Guide {
         return marked.length > 0 ? marked : fresh;
     }
 
-    boolean aimed(Corpus.Entry entry) {
+    boolean reachesPatch() {
+        return entries.stream().anyMatch(this::aimed);
+    }
+
+    private boolean aimed(Corpus.Entry entry) {
         return marks.get(entry.instructions().get(0));
     }
 

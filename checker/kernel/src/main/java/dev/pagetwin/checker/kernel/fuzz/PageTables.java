@@ -53,7 +53,8 @@ public final class PageTables {
                         "page " + (i >> order) + ": the PTE allows " + access + ", the VMA does not");
             }
             int index = Math.floorMod(i - (memory.setup().get(Arg.BELOW) << order), block);
-            String broken = contiguous(descriptor) ? broken(descriptors, i, index, pageSize) : null;
+            String broken =
+                    contiguous(descriptor) ? broken(descriptors, i, index, pageSize, memory.pages() << order) : null;
             if (broken != null) {
                 return Failure.of(
                         Failure.Source.PAGE_TABLES,
@@ -65,14 +66,14 @@ public final class PageTables {
         return null;
     }
 
-    /** It is enough that each PTE of a block agrees with its neighbours. */
-    private static @Nullable String broken(long[] descriptors, int at, int index, int pageSize) {
+    /** It is enough that each PTE of a block agrees with its neighbours. A wide mapping goes on beyond {@code end}. */
+    private static @Nullable String broken(long[] descriptors, int at, int index, int pageSize, int end) {
         int block = blockPages(pageSize);
         long descriptor = descriptors[at];
         if ((descriptor & ADDRESS) / pageSize % block != index) {
             return "its address and its page frame are not equally aligned";
         }
-        for (int step = index == 0 ? 1 : -1; step <= 1 && index + step < block; step += 2) {
+        for (int step = index == 0 ? 1 : -1; step <= 1 && index + step < block && at + step < end; step += 2) {
             long neighbour = at + step < 0 || at + step >= descriptors.length ? 0 : descriptors[at + step];
             if (!contiguous(neighbour)) {
                 return "its neighbour in the block " + (valid(neighbour) ? "has not" : "is not valid");

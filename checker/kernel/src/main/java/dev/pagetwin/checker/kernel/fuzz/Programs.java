@@ -74,7 +74,7 @@ final class Programs {
     }
 
     private boolean useCorpus() {
-        Program imported = dice.oneIn(30) ? null : guide.takeImported(this::runnable);
+        Program imported = dice.oneIn(guide.reachesPatch() ? 4 : 50) ? null : guide.takeImported(this::runnable);
         if (imported != null) {
             test(finished(adapted(imported)), true);
             return true;

@@ -99,6 +99,12 @@ class PageTablesTest {
     }
 
     @Test
+    void aBlockMayGoOnBeyondTheRangeUnderTest() {
+        assertThat(check("setup pages=8; mmap len=8 wide=yes", 4096, block(8, 4096)))
+                .isEqualTo("passes");
+    }
+
+    @Test
     void aHugetlbPageHasManyDescriptors() {
         assertThat(check("setup pages=2 hugetlb=4; mmap len=2", 4096, block(32, 4096)))
                 .isEqualTo("passes");

@@ -13,6 +13,24 @@ public final class Traces {
         return trace;
     }
 
+    /** Each call returns 0 after 10,000 instructions. It runs one of these kernel instructions, and drops a lock at 5,000. */
+    public static Trace ran(int... instructions) {
+        Trace trace = new Trace();
+        for (int call = 1; call <= instructions.length; call++) {
+            ByteBuffer block = Protocol.buffer(new byte[8])
+                    .putInt(instructions[call - 1])
+                    .putInt(1)
+                    .flip();
+            trace.add(Protocol.Message.TRANSLATED, call, block);
+            trace.add(Protocol.Message.COVERAGE, call, block);
+            trace.add(
+                    Protocol.Message.POINT, call, Protocol.buffer(new byte[12]).putInt(0, 5000));
+            trace.add(
+                    Protocol.Message.RESULT, call, Protocol.buffer(new byte[32]).putLong(16, 10_000));
+        }
+        return trace;
+    }
+
     public static Trace stalled(String text, long... stack) {
         ByteBuffer addresses = ByteBuffer.allocate(stack.length * Long.BYTES);
         addresses.asLongBuffer().put(stack);
