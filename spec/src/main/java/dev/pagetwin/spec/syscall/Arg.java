@@ -39,6 +39,8 @@ public enum Arg {
     /** Whether the value that is stored counts up from page to page, or also from granule to granule. */
     VARY("no", "by-page", "by-granule"),
     MODE("missing", "wp", "missing+wp", "minor"),
+    /** The registration ends the mode for write protection, which some kernels refuse. */
+    ENDS_WP,
     /** Whether to write-protect. */
     WP,
     NODE(0, 1),

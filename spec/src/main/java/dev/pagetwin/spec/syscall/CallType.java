@@ -121,7 +121,7 @@ public enum CallType {
     FILE_SPLICE("file.splice", FileCalls.SPLICE, OFF, GRANULE),
     FILE_WRITE("file.write", FileCalls.WRITE, OFF, GRANULE, DATA),
 
-    UFFD_REGISTER("uffd.register", Userfaultfd.REGISTER, VA, LEN, MODE),
+    UFFD_REGISTER("uffd.register", Userfaultfd.REGISTER, VA, LEN, MODE, Arg.ENDS_WP),
     UFFD_UNREGISTER("uffd.unregister", Userfaultfd.UNREGISTER, VA, LEN),
     UFFD_PROTECT("uffd.protect", Userfaultfd.PROTECT, VA, LEN, WP),
     UFFD_COPY("uffd.copy", Userfaultfd.COPY, VA, LEN, WP),

@@ -72,6 +72,9 @@ final class Userfaultfd {
                         && !vma.has(Flag.DROPPABLE)
                         && !vma.has(Flag.GUARD)
                         && !memory.onDisk(vma)
+                        && (!vma.has(Flag.UFFD_WP)
+                                || call.has(Arg.ENDS_WP)
+                                || Arg.MODE.text(call.get(Arg.MODE)).contains("wp"))
                         && (vma.fileBacked() || !call.is(Arg.MODE, "minor")));
     }
 

@@ -93,7 +93,7 @@ class OracleTest {
             uffd.register mode=wp; uffd.protect wp=yes; uffd.protect; store | ok | SIGBUS | WRONG_FAULT
             uffd.register va=2; uffd.register va=2 mode=wp; load va=2 | ok | SIGBUS | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; uffd.register mode=wp; store | SIGBUS | ok | WRONG_FAULT
-            uffd.register mode=wp; uffd.protect wp=yes; uffd.register; uffd.register mode=wp; store | ok, SIGBUS | SIGSEGV | WRONG_FAULT
+            uffd.register mode=wp; uffd.protect wp=yes; uffd.register ends-wp=yes; uffd.register mode=wp; store | ok, SIGBUS | SIGSEGV | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; uffd.unregister; uffd.register mode=wp; store | ok | SIGBUS | WRONG_FAULT
             uffd.register va=2; uffd.copy va=2: returns 1; load va=2 | data 200 | data 0 | LOST_DATA
             uffd.register va=2; uffd.zero va=2 | returns 1 | returns 2 | WRONG_RESULT

@@ -46,6 +46,8 @@ public enum Feature {
             "userfaultfd MINOR",
             "mmap map=shared; uffd.register mode=minor",
             word(Arg.MODE, "minor").or(calls(CallType.UFFD_CONTINUE))),
+    UFFD_ENDS_WP(
+            "leaving userfaultfd WP mode", "mmap; uffd.register mode=wp; uffd.register ends-wp=yes", arg(Arg.ENDS_WP)),
     UFFD_MOVE(
             "UFFDIO_MOVE",
             "setup pages=2; mmap len=2; store; uffd.register va=1; uffd.move to=1",

@@ -266,7 +266,7 @@ final class Generator {
         } else if (!dice.oneIn(4) && (mode.equals("minor") || !add(on(CallType.REMOVE, range)))) {
             add(on(CallType.DONTNEED, range));
         }
-        boolean registered = add(on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
+        boolean registered = add(redraw(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         add(call);
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
             add(on(CallType.UFFD_UNREGISTER, range));
@@ -377,6 +377,7 @@ final class Generator {
             case CHILD -> (range.mm() + 1 + dice.below(Memory.PROCESSES - 1)) % Memory.PROCESSES;
             case GROW -> call.get(Arg.TO) == range.va() || dice.oneIn(5) ? dice.logarithmic(4) : 0;
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : dice.below(2);
+            case ENDS_WP -> vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP) ? 1 : 0;
             case NORESERVE -> dice.oneIn(memory.unchecked() ? 3 : 20) ? 1 : 0;
             case GROWSDOWN -> memory.unchecked() && !memory.hugetlb() && !call.has(Arg.MAP) && dice.oneIn(4) ? 1 : 0;
             case DEVICE ->

@@ -30,7 +30,9 @@ public final class Replayer {
             outcome = runner.runCheckingLeaks(program);
         }
         for (int attempt = 0; attempt < ATTEMPTS && outcome.failure() == null; attempt++) {
-            runner.run(scribble(kernel, program.setup()));
+            // A hugetlb program also gets base pages, for its page tables.
+            runner.run(scribble(
+                    kernel, attempt % 2 == 0 ? program.setup() : program.setup().with(Arg.HUGETLB, 0)));
             outcome = runner.run(program);
         }
         long limit = runner.cost() + SWEEP_BUDGET;

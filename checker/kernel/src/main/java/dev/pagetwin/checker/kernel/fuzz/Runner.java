@@ -8,6 +8,7 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -136,7 +137,11 @@ public final class Runner implements AutoCloseable {
         // Leaked tags stop adding up once their swap slots are used again, so start with a fresh swap device.
         resetSwap(program.setup());
         Usage before = usage();
-        Map<String, Long> growing = before.gauges();
+        Map<String, Long> growing = new HashMap<>(before.gauges());
+        if (program.uses(Arg.COUNT)) {
+            // The stacks of many children take new vmalloc space, whose page tables newer kernels count too.
+            growing.remove("page tables");
+        }
         for (int repeat = 1; ; repeat++) {
             Outcome outcome = run(program);
             if (outcome.failure() != null) {
