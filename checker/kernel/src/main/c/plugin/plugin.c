@@ -174,7 +174,8 @@ static struct tables tables_of(int ttbr)
 	}
 	tcr = read_register(TCR);
 	return (struct tables){
-		.root = read_register(ttbr) & ADDRESS_MASK & ~0x3fUL,
+		/* With 16K pages and 48 address bits, the root has only two entries. */
+		.root = read_register(ttbr) & ADDRESS_MASK & -(2 * sizeof(u64)),
 		.address_bits = 64 - (tcr >> (ttbr == TTBR0 ? 0 : 16) & 0x3f),
 		.page_bits = page_bits[tcr >> 14 & 3],
 	};
