@@ -362,12 +362,12 @@ static long answer_fault(int uffd, int handler, const struct uffd_message *fault
 static void run_handler(void *argument)
 {
 	enum {
-		PATIENCE = 4
+		PATIENCE = 16
 	};
 	int uffd = (long)argument;
 	struct range page = { 0, shared->unit };
 	struct uffd_message message;
-	int repeats = 0;
+	int repeats = 0, completed = 0;
 
 	for (;;) {
 		if (sys(read, uffd, &message, sizeof(message)) <= 0)
@@ -377,7 +377,8 @@ static void run_handler(void *argument)
 		if (message.event != UFFD_EVENT_PAGEFAULT)
 			continue;
 		/* A fault that keeps coming back would look like a stall of the kernel. */
-		repeats = page.address == (message.address & -page.size) ? repeats + 1 : 0;
+		repeats = completed == shared->completed ? repeats + 1 : 0;
+		completed = shared->completed;
 		page.address = message.address & -page.size;
 		/* In a race the VMA may have been replaced, and then nothing else wakes the thread.
 		 */

@@ -16,6 +16,7 @@ public record Step(List<Call> calls) {
     private static final List<Set<CallType>> EXCLUSIVE = List.of(
             EnumSet.of(CallType.PIN, CallType.DMA, CallType.UNPIN),
             EnumSet.of(CallType.TRUNCATE, CallType.FILE_WRITE),
+            EnumSet.of(CallType.TRUNCATE, CallType.PIN),
             EnumSet.of(CallType.SWAPOFF),
             EnumSet.of(CallType.THP),
             EnumSet.of(CallType.ZSWAP),

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
-    static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG";
+    static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
     private static final int WIDTH = 78;
     private static final int SKIPS_SHOWN = 5;

@@ -46,9 +46,11 @@ final class LinuxKernels {
     VmConfig vm(Build build) {
         KernelImage image = new KernelImage(
                 release(build), release(build), build.image(), build.directory().resolve("no-modules"));
+        // KASAN's quarantine keeps freed objects, which would count as leaked.
+        String slabs = config(build).contains("CONFIG_KASAN=y") ? "slub_debug=- " : "";
         return target.setup()
                 .vm(image, megabytes(config(build), build.image().toFile().length()))
-                .withParameters(target.request().append());
+                .withParameters(slabs + target.request().append());
     }
 
     private static int megabytes(String config, long imageBytes) {

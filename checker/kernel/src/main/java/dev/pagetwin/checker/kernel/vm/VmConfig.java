@@ -38,8 +38,7 @@ public record VmConfig(
             "console=ttyAMA0 loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr norandmaps"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " cgroup.memory=nokmem transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
-                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slub_debug=Z,"
-                    + String.join(",", COUNTED_SLABS);
+                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability";
 
     public VmConfig withParameters(String parameters) {
         return new VmConfig(qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
@@ -70,7 +69,8 @@ public record VmConfig(
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
-        command.addAll(List.of("-append", COMMAND_LINE + memory + " " + parameters));
+        String slabs = parameters.contains("slub_debug=") ? "" : " slub_debug=Z," + String.join(",", COUNTED_SLABS);
+        command.addAll(List.of("-append", COMMAND_LINE + slabs + memory + " " + parameters));
         return command;
     }
 }
