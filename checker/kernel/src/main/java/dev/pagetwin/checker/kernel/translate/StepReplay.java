@@ -15,10 +15,12 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Replays a step-level counterexample on a real kernel. Only the system-call-level oracles can make it fail. */
 public final class StepReplay {
+    private static final int FILLER_PAGES = 3;
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
@@ -48,10 +50,8 @@ public final class StepReplay {
         boolean leaks = broken.stream().anyMatch(LEAKS::contains);
         Outcome outcome = leaks ? runner.runCheckingLeaks(script.program()) : runner.run(script.program());
         Call setup = script.program().setup();
-        if (outcome.failure() == null && kernel.has(Feature.LOOP) && setup.get(Arg.PAGES) <= 4) {
-            // The swap slot cache delays the freeing of slots, except on a device that is nearly full.
-            Outcome crowded = runner.run(
-                    new Program(setup.with(Arg.SWAP, "tiny"), script.program().calls()));
+        if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
+            Outcome crowded = runner.run(crowded(script.program()));
             outcome = crowded.failure() == null ? outcome : crowded;
         }
         Failure failure = outcome.failure();
@@ -74,6 +74,17 @@ public final class StepReplay {
         List<String> tested = new ArrayList<>(script.caveats);
         tested.add(0, outcome.judged() + " calls as specified" + (leaks ? ", no leak" : ""));
         return new Result(Verdict.PASS, String.join("; ", tested), null);
+    }
+
+    /** The swap cache and the swap slot cache delay the freeing of slots, except on a small device that is half full. */
+    private static Program crowded(Program program) {
+        int pages = program.setup().get(Arg.PAGES);
+        Stream<Call> filler = Stream.of("mmap", "store data=1", "madvise.pageout")
+                .map(call -> Call.parse(call).with(Arg.VA, pages).with(Arg.LEN, FILLER_PAGES));
+        return new Program(
+                        program.setup().with(Arg.SWAP, "tiny").with(Arg.PAGES, pages + FILLER_PAGES),
+                        Stream.concat(filler, program.calls().stream()).toList())
+                .defined();
     }
 
     private static Result skip(String reason) {
