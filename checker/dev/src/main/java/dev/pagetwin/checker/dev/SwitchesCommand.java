@@ -14,6 +14,7 @@ import dev.pagetwin.checker.kernel.fuzz.Session;
 import dev.pagetwin.checker.kernel.fuzz.Shrinker;
 import dev.pagetwin.checker.kernel.fuzz.Statistics;
 import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -67,9 +68,15 @@ final class SwitchesCommand extends KernelBenchmark {
         Campaign clean = new Campaign(vm, features, seed, baseline(features), null, true);
         Search.Result result = start;
         for (int number : alone > 0 ? switches : List.<Integer>of()) {
-            search(clean, List.of(number), start, alone, seconds);
-            if (open.containsKey(number) && !stop().requested()) {
-                probe(clean, number);
+            try {
+                search(clean, List.of(number), start, alone, seconds);
+                if (open.containsKey(number) && !stop().requested()) {
+                    probe(clean, number);
+                }
+            } catch (GuestException e) {
+                // It would end every batch too.
+                note("switch " + number + " is left out: " + e.getMessage());
+                open.remove(number);
             }
         }
         while (!stop().requested()

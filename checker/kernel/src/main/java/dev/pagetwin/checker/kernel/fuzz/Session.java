@@ -41,7 +41,6 @@ public final class Session implements Programs.Tester {
     /** Slab caches also grow for other reasons, so each alarm makes a gauge less sensitive. */
     private final Map<String, Long> slack = new HashMap<>();
 
-    private final Map<String, Integer> leakHits = new HashMap<>();
     private Usage usage = new Usage(Map.of(), Map.of());
     private @Nullable Guest measured;
     private long nextLeakCheck;
@@ -153,7 +152,8 @@ public final class Session implements Programs.Tester {
         long before = runner.cost();
         Bug bug = triage.add(new Finding(outcome.program(), failure));
         boolean leak = failure.source() == Failure.Source.LEAK;
-        if (leak && (!bug.known() || leakHits.merge(failure.title(), 1, Integer::sum) >= HITS_BEFORE_MUTING)) {
+        statistics.add("hits of " + failure.title(), 1);
+        if (leak && (!bug.known() || statistics.get("hits of " + failure.title()) >= HITS_BEFORE_MUTING)) {
             runner.reported(failure);
             statistics.add("muted " + failure.title(), bug.known() ? 1 : 0);
         }
