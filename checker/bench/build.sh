@@ -12,7 +12,7 @@ refuse() { echo "build.sh: $1" >&2 && exit 2; }
 (($# >= 3)) || refuse "found $# arguments, expected RUN TREE DIR [cold] [edit]"
 run=$1 tree=$(realpath "$2") work=$(realpath -m "$3") parts=${*:4} missed=0
 file=arch/arm64/mm/mteswap.c
-pagetwin=("${PAGETWIN:-$here/../pagetwin}" check --linux "$tree" --out "$work" --seed 1 --progress plain)
+pagetwin=("${PAGETWIN:-$here/../pagetwin}" check --linux "$tree" --out "$work" --seed "$RANDOM" --progress plain)
 prototype=(env "OUT=$work/prototype" bash "$run" "$work/tree")
 TIMEFORMAT='%U %S'
 
