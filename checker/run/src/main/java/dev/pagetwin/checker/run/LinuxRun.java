@@ -233,7 +233,7 @@ final class LinuxRun {
                         new PatchReport(series, kernels, coverage, new KernelFailures(kernel, features, context, true))
                                 .explain(test, finding));
             } else {
-                tests.add(test.isNewFailure() ? PatchReport.atHunk(test, "Divergence", report) : test);
+                tests.add(test.isNewFailure() ? PatchReport.atHunk(test, "Divergence", report, any -> true) : test);
             }
         }
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
@@ -243,7 +243,7 @@ final class LinuxRun {
     }
 
     private TestResult blameAtBoot(TestResult failure, Base base) {
-        String patch = PatchVerdict.firstFailing(series.patches(), one -> {
+        PatchVerdict.Culprit patch = PatchVerdict.firstFailing(series.patches(), one -> {
             try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
                 return PatchVerdict.atBoot(failure, base.kernel(), Capabilities.probe(runner));
             } catch (Runner.Crash crash) {
@@ -253,7 +253,7 @@ final class LinuxRun {
             }
         });
         return failure.withDetail((failure.detail().stripTrailing() + "\n"
-                        + String.join("\n", PatchReport.wrap("First failing patch: " + patch)))
+                        + String.join("\n", PatchReport.wrap("First failing patch: " + patch.text())))
                 .strip());
     }
 

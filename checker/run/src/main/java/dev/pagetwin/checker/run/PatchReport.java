@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Ties a regression to the series: the changed lines that ran, the first failing patch, and a report to reply with. */
 record PatchReport(Series series, LinuxKernels kernels, PatchCoverage coverage, KernelFailures failures) {
@@ -31,8 +32,8 @@ record PatchReport(Series series, LinuxKernels kernels, PatchCoverage coverage, 
     /** Writes the report and the C reproducer next to the test's counterexample, if it has one. */
     TestResult explain(TestResult test, Finding finding) {
         CoverageReport ran = coverage.measure(instructions(finding));
-        List<String> lines = new ArrayList<>(wrap(
-                "First failing patch: " + PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding))));
+        PatchVerdict.Culprit culprit = PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding));
+        List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         lines.addAll(wrap("Changed lines that ran in this program: "
                 + (ran.ranLines().isEmpty() ? "none recorded" : String.join(" ", ran.ranLines()))));
         Path file = test.counterexample();
@@ -54,16 +55,21 @@ record PatchReport(Series series, LinuxKernels kernels, PatchCoverage coverage, 
                 lines.addAll(List.of("report: " + report, "C reproducer: " + reproducer));
             }
         }
-        return atHunk(test, finding.failure().title(), ran)
+        return atHunk(
+                        test,
+                        finding.failure().title(),
+                        ran,
+                        hunk -> series.comesFrom(culprit.index(), hunk.file(), hunk.hunk()))
                 .withDetail(test.detail().stripTrailing() + "\n" + String.join("\n", lines));
     }
 
-    /** Points at a hunk that ran, if any did: the one with the most lines that ran. */
-    static TestResult atHunk(TestResult test, String rule, CoverageReport ran) {
+    /** Points at a hunk that ran, if any did. A suspect comes first, then the one with the most lines that ran. */
+    static TestResult atHunk(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
         return ran.hunks().stream()
                 .max(Comparator.comparing((HunkCoverage hunk) -> hunk.status() == HunkCoverage.Status.RAN)
                         .thenComparing(hunk -> hunk.status() == HunkCoverage.Status.FOLDED)
                         .thenComparing(HunkCoverage::untested)
+                        .thenComparing(suspect::test)
                         .thenComparing(HunkCoverage::linesRan))
                 .map(hunk ->
                         test.withLocation(new TestResult.Location(hunk.file().path(), hunk.line(), rule, List.of())))

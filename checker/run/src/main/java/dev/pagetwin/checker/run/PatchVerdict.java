@@ -12,6 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The rules that decide what a patch series is blamed for. */
 final class PatchVerdict {
+    /** The first failing patch; {@code index} counts from 0. */
+    record Culprit(int index, String text) {}
+
     private PatchVerdict() {}
 
     /** A lost feature would otherwise only skip the tests that need it. */
@@ -73,7 +76,7 @@ final class PatchVerdict {
      *
      * @param after the result with a patch and all before it; SKIP if that kernel cannot be tested
      */
-    static String firstFailing(List<Series.Patch> patches, Function<Series.Patch, Verdict> after) {
+    static Culprit firstFailing(List<Series.Patch> patches, Function<Series.Patch, Verdict> after) {
         int good = 0;
         int bad = 1;
         for (; bad < patches.size(); bad++) {
@@ -83,9 +86,10 @@ final class PatchVerdict {
             }
             good = verdict == Verdict.PASS ? bad : good;
         }
-        return bad + "/" + patches.size() + " " + patches.get(bad - 1).subject()
-                + (good == bad - 1
-                        ? ""
-                        : " (or an earlier one from " + (good + 1) + " on, which could not be built or run)");
+        String doubt = good == bad - 1
+                ? ""
+                : " (or an earlier one from " + (good + 1) + " on, which could not be built or run)";
+        return new Culprit(
+                bad - 1, bad + "/" + patches.size() + " " + patches.get(bad - 1).subject() + doubt);
     }
 }

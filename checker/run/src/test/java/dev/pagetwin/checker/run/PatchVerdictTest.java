@@ -96,10 +96,11 @@ class PatchVerdictTest {
 
     private static String firstFailing(String... verdicts) {
         return PatchVerdict.firstFailing(
-                Stream.of(verdicts)
-                        .map(name -> new Series.Patch(name, Overlay.NONE))
-                        .toList(),
-                patch -> Verdict.valueOf(patch.subject()));
+                        Stream.of(verdicts)
+                                .map(name -> new Series.Patch(name, Overlay.NONE))
+                                .toList(),
+                        patch -> Verdict.valueOf(patch.subject()))
+                .text();
     }
 
     @Test

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.kernel.patch;
 
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A patch series, applied.
@@ -35,6 +37,28 @@ public record Series(String description, Overlay base, List<Patch> patches, List
         public int newLast() {
             return newFirst() + newCount - 1;
         }
+    }
+
+    /**
+     * Whether the patch with this index, from 0, had a part in a hunk of the whole series. It is judged by text: the
+     * patch changed how often the longest line of the hunk occurs in the file.
+     */
+    public boolean comesFrom(int index, FileChange file, Hunk hunk) {
+        return Stream.concat(
+                        file.before().lines().skip(hunk.oldFirst() - 1).limit(hunk.oldCount()),
+                        file.after().lines().skip(hunk.newFirst() - 1).limit(hunk.newCount()))
+                .max(Comparator.comparing(line -> line.strip().length()))
+                .filter(line -> occurrences(line, file, index) != occurrences(line, file, index + 1))
+                .isPresent();
+    }
+
+    private long occurrences(String line, FileChange file, int applied) {
+        Overlay.Entry entry =
+                (applied == 0 ? base : patches.get(applied - 1).after()).files().get(file.path());
+        // An overlay leaves out what equals the user's tree, which is at one end of the series.
+        String text =
+                entry != null ? entry.text() : base.files().containsKey(file.path()) ? file.after() : file.before();
+        return text.lines().filter(line::equals).count();
     }
 
     /** The kernel after the last patch. */
