@@ -26,9 +26,11 @@ import dev.pagetwin.checker.target.Verdict;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -55,6 +57,7 @@ final class KernelRun {
     private final KernelSummary summary;
     private final KernelFailures failures;
     private final Map<String, Finding> regressions = new LinkedHashMap<>();
+    private final Set<Signature> unfixed = new HashSet<>();
 
     private KernelRun(
             KernelTarget target, RunContext context, Runner runner, Campaign campaign, KernelSummary summary) {
@@ -175,6 +178,7 @@ final class KernelRun {
     }
 
     private TestResult noted(Bug bug, TestResult test) {
+        unfixed.add(bug.finding().signature());
         if (failures.of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
         }
@@ -215,10 +219,22 @@ final class KernelRun {
     void findFixed(Supplier<List<KernelCex>> ofBase) {
         if (regressions.isEmpty() && !context.stop().requested()) {
             summary.fixed(ofBase.get().stream()
-                    .filter(cex -> replayCalls(runner, cex).verdict() == Verdict.PASS)
+                    .filter(cex -> !stillFails(cex.finding())
+                            && replayCalls(runner, cex).verdict() == Verdict.PASS)
                     .map(KernelCex::finding)
                     .toList());
         }
+    }
+
+    /** Most failures are not fixed, and showing that needs no fresh boot. */
+    private boolean stillFails(Finding finding) {
+        if (unfixed.contains(finding.signature())) {
+            return true;
+        }
+        Failure failure = campaign.kernel().lacks(finding.program()) == null
+                ? runner.runCheckingLeaks(finding.program()).failure()
+                : null;
+        return failure != null && failure.title().equals(finding.failure().title());
     }
 
     void replay(List<KernelInput> inputs) {
