@@ -23,6 +23,9 @@ enum {
 	MAX_FD = 64,
 	MAX_PTES = 16384,
 	MAX_POINTS = 8192,
+	BOOT_PERIODS = 40,
+	IDLE_BOOT_PERIODS = 6,
+	BOOT_PROGRESS_BLOCKS = 200,
 	CONTEXTS = 1024,
 	CONTEXT_FRAMES = 5,
 	POINTS_PER_CONTEXT = 2
@@ -71,7 +74,7 @@ static struct request request;
 static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
 static u8 marks[TEXT_INSTRUCTIONS / 8];
-static int booted, boot_periods;
+static int booted;
 static int profiled_call;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
@@ -305,6 +308,17 @@ static int unwind(u64 *stack, int depth, int max_depth)
 	return depth;
 }
 
+/* A boot may take many times as long as a call, but it keeps reaching new code. */
+static int boot_goes_on(void)
+{
+	static int periods, idle_periods;
+	static u32 old_blocks;
+
+	idle_periods = block_count - old_blocks < BOOT_PROGRESS_BLOCKS ? idle_periods + 1 : 0;
+	old_blocks = block_count;
+	return ++periods < BOOT_PERIODS && idle_periods < IDLE_BOOT_PERIODS;
+}
+
 /* Reports the kernel stack, and ends QEMU. */
 static void on_stall(unsigned int cpu, void *unused)
 {
@@ -313,7 +327,7 @@ static void on_stall(unsigned int cpu, void *unused)
 
 	stack[0] = read_register(PC);
 	counters->instructions = 0;
-	if (!booted && ++boot_periods < BOOT_PERIODS)
+	if (!booted && boot_goes_on())
 		return;
 	emit_coverage();
 	emit(MESSAGE_STALL, 0, stack, depth * sizeof(*stack));

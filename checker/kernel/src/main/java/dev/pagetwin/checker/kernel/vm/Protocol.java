@@ -30,7 +30,6 @@ public final class Protocol {
     static final int NODES = 2;
     static final int END_OF_CONSOLE = 0x1e;
 
-    private static final int BOOT_PERIODS = 40;
     private static final int PATH_SIZE = 112;
     private static final Arg[] ARGS = Arg.values();
 
@@ -98,7 +97,6 @@ public final class Protocol {
                         "MAX_CALLS = " + MAX_CALLS,
                         "TEXT_INSTRUCTIONS = " + TEXT_INSTRUCTIONS,
                         "STALL_INSTRUCTIONS = " + STALL_INSTRUCTIONS,
-                        "BOOT_PERIODS = " + BOOT_PERIODS,
                         "NODES = " + NODES,
                         "END_OF_CONSOLE = " + END_OF_CONSOLE,
                         "PATH_SIZE = " + PATH_SIZE,
