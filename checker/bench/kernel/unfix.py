@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""unfix.py OLD NEW TREE: takes back the fixes of fixes.tsv, and prints the number, title and status of each.
+"""unfix.py OLD NEW TREE: takes back the fixes of fixes.tsv, and prints the number, title, status and lines of each.
 
 OLD is Linux 6.12.107, NEW is 6.12.122, and TREE is a copy of NEW, which may be made of hard links. The boot parameter
 seeded_bug=LIST chooses the fixes to go without. A function gets a variant NAME_without_N for each subset of its fixes, and
@@ -47,9 +47,12 @@ EDITS = {
     'self-merge': instead(r'(?<=&& )keep_source', '0'),
     'sharing': instead(r'want_pmd_share\(.*?\)', '0'),
     'surplus': skip(r'adjust_surplus = true'),
+    'truncated': instead(r'\w+->mapping != [\w>-]+', '0'),
     'uffd-merge': instead(r'vma_has_uffd\w+\(\w+\)', '0'),
     'uffd-wp': instead(r'pte_uffd_wp\(\w+\)', '0'),
+    'uptodate': instead(r'folio_test_uptodate\(\w+\)', '1'),
     'vma-lock': skip(r'vma_start_write'),
+    'workingset': skip(r'mapping_set_update'),
 }
 
 
@@ -75,16 +78,29 @@ def texts(lines):
     return [line for _, line in lines]
 
 
-def revert(old, new, parts):
+def chosen_hunks(old, new, parts):
     hunks = [hunk for kind, *hunk in difflib.SequenceMatcher(None, texts(old), texts(new), False).get_opcodes() if kind != 'equal']
     ordinals = {int(part) for part in parts if part.isdigit()}
     if max(ordinals, default=1) > len(hunks):
         sys.exit(f'{new[0][1]}: found {len(hunks)} hunks, expected at least {max(ordinals, default=1)}')
+    return [hunk for ordinal, hunk in enumerate(hunks, 1) if 'all' in parts or ordinal in ordinals]
+
+
+def revert(old, new, parts):
     lines = list(new)
-    for ordinal, (old_start, old_end, start, end) in reversed(list(enumerate(hunks, 1))):
-        if 'all' in parts or ordinal in ordinals:
-            lines[start:end] = [(new[start][0], line) for line in texts(old[old_start:old_end])]
+    for old_start, old_end, start, end in reversed(chosen_hunks(old, new, parts)):
+        lines[start:end] = [(new[start][0], line) for line in texts(old[old_start:old_end])]
     return lines
+
+
+def places(old_text, new_text, name, parts):
+    """FIRST:LAST of each change, with a line of context."""
+    new = definition(new_text, name)
+    text = '\n'.join(texts(new))
+    spans = [hunk[2:] for hunk in chosen_hunks(definition(old_text, name), new, parts)] if set(parts) - set(EDITS) else []
+    spans += [(text.count('\n', 0, match.start()), text.count('\n', 0, match.end()) + 1)
+              for part in parts if part in EDITS for match in re.finditer(EDITS[part][0], text)]
+    return [f'{new[max(start - 1, 0)][0]}:{new[min(end, len(new) - 1)][0]}' for start, end in spans]
 
 
 def render(lines, fixes):
@@ -149,7 +165,9 @@ def main(old, new, tree):
         switches.write(tree / file, unfix(*sources[file], functions, removed))
     switches.add_parameter(tree)
     for number, _, title, _, _, status in rows:
-        print(number, title, status, sep='\t')
+        lines = [f'{file}:{place}' for file, functions in files.items() for name, fixes in functions.items() if number in fixes
+                 for place in places(*sources[file], name, fixes[number])]
+        print(number, title, status, ' '.join(lines), sep='\t')
 
 
 if __name__ == '__main__':

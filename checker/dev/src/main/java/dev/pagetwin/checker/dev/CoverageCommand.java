@@ -1,22 +1,17 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.coverage.CoverageReport;
 import dev.pagetwin.checker.kernel.coverage.LineTable;
 import dev.pagetwin.checker.kernel.fuzz.Campaign;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
 import dev.pagetwin.checker.kernel.fuzz.Search;
 import dev.pagetwin.checker.kernel.fuzz.Session;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.search.Progress;
-import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
@@ -38,7 +33,7 @@ final class CoverageCommand extends KernelBenchmark {
 
     @Override
     Search.Result measure(VmConfig vm, Capabilities features, Search.Result start) throws IOException {
-        LineTable table = lineTable(Directories.parent(vm.image()));
+        LineTable table = lineTable(vm);
         List<String> files = table.paths().stream()
                 .filter(path -> path.matches("(mm/\\w+|arch/arm64/(mm/\\w+|kernel/mte))\\.c"))
                 .toList();
@@ -62,7 +57,10 @@ final class CoverageCommand extends KernelBenchmark {
             }
         }
         result.bugs()
-                .forEach(bug -> note(bug.count() + " times " + bug.signature().title()));
+                .forEach(bug -> note(bug.count() + " times " + bug.signature().title()
+                        + (bug.known()
+                                ? ", known"
+                                : ": " + keep(features, "unexplained-" + System.nanoTime(), bug.finding()))));
         Path report = lcov;
         if (report != null) {
             Output.write(report, lcov(table, files, result.coverage()));
@@ -70,24 +68,9 @@ final class CoverageCommand extends KernelBenchmark {
         return result;
     }
 
-    private LineTable lineTable(Path directory) throws IOException {
-        Path root = directory.resolve("source-root");
-        if (!Files.exists(root)) {
-            throw new BadInput(directory + ": found no source-root, expected a build in pagetwin's cache");
-        }
-        return LineTable.of(
-                new Build(directory, Files.readString(root).strip(), Set.of(), List.of(), 0),
-                kernel.setup(cache.cache(), this, Progress.NONE).crossPrefix());
-    }
-
     private static String lcov(LineTable table, List<String> files, BitSet coverage) {
-        StringBuilder text = new StringBuilder();
-        for (String file : files) {
-            BitSet ran = table.ran(file, coverage);
-            text.append(table.lines(file).stream()
-                    .mapToObj(line -> "DA:" + line + (ran.get(line) ? ",1\n" : ",0\n"))
-                    .collect(Collectors.joining("", "SF:" + file + "\n", "end_of_record\n")));
-        }
-        return text.toString();
+        return files.stream()
+                .map(file -> CoverageReport.lcov(file, table.lines(file).stream(), table.ran(file, coverage)::get))
+                .collect(Collectors.joining());
     }
 }

@@ -1,21 +1,31 @@
 package dev.pagetwin.checker.dev;
 
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.coverage.LineTable;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
 import dev.pagetwin.checker.kernel.fuzz.CorpusFile;
+import dev.pagetwin.checker.kernel.fuzz.Finding;
 import dev.pagetwin.checker.kernel.fuzz.Runner;
 import dev.pagetwin.checker.kernel.fuzz.Search;
 import dev.pagetwin.checker.kernel.fuzz.Signature;
+import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.KernelChoice;
 import dev.pagetwin.checker.options.KernelsChoice;
 import dev.pagetwin.checker.run.KernelTarget;
 import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -77,6 +87,31 @@ abstract class KernelBenchmark extends Command {
                 .sorted()
                 .map(Signature::parse)
                 .toList();
+    }
+
+    LineTable lineTable(VmConfig vm) throws IOException {
+        Path directory = Directories.parent(vm.image());
+        Path root = directory.resolve("source-root");
+        if (!Files.exists(root)) {
+            throw new BadInput(directory + ": found no source-root, expected a build as in pagetwin's cache");
+        }
+        return LineTable.of(
+                new Build(directory, Files.readString(root).strip(), Set.of(), List.of(), 0),
+                kernel.setup(cache.cache(), this, Progress.NONE).crossPrefix());
+    }
+
+    /** Writes a failure to the private directory. */
+    Path keep(Capabilities features, String name, Finding finding) {
+        Path file = cache.cache().privateDirectory().resolve(name + Counterexamples.ENDING);
+        Output.write(
+                file,
+                new KernelCex(
+                                features.release(),
+                                features.pageSize(),
+                                "pagetwin replay " + kernel.words() + " " + file,
+                                finding)
+                        .print());
+        return file;
     }
 
     void row(Object... cells) {

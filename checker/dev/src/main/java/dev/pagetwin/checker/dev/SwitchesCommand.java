@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.coverage.LineTable;
 import dev.pagetwin.checker.kernel.fuzz.Bug;
 import dev.pagetwin.checker.kernel.fuzz.Campaign;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
@@ -13,22 +13,25 @@ import dev.pagetwin.checker.kernel.fuzz.Search;
 import dev.pagetwin.checker.kernel.fuzz.Session;
 import dev.pagetwin.checker.kernel.fuzz.Shrinker;
 import dev.pagetwin.checker.kernel.fuzz.Statistics;
-import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -56,15 +59,27 @@ final class SwitchesCommand extends KernelBenchmark {
                     "The switches take back fixes, oldest first. A bug is also found if the program fails without its fix and the later ones, and passes once that fix is applied.")
     private boolean history;
 
+    @Option(
+            names = "--aim",
+            paramLabel = "FILE",
+            description = "Aim at the lines of the bugs that are on, as with a patch. FILE is the output of unfix.py.")
+    private @Nullable Path aim;
+
+    private final Map<Integer, BitSet> marks = new HashMap<>();
+
     /** The CPU seconds of each bug that is not found yet. */
     private final Map<Integer, Double> open = new TreeMap<>();
 
     @Override
-    Search.Result measure(VmConfig vm, Capabilities features, Search.Result start) {
+    Search.Result measure(VmConfig vm, Capabilities features, Search.Result start) throws IOException {
         if (switches.isEmpty()) {
             throw new BadInput("found no --switches, expected numbers");
         }
         switches.forEach(number -> open.put(number, 0.0));
+        Path lines = aim;
+        if (lines != null) {
+            readMarks(lines, lineTable(vm));
+        }
         Campaign clean = new Campaign(vm, features, seed, baseline(features), null, true);
         Search.Result result = start;
         for (int number : alone > 0 ? switches : List.<Integer>of()) {
@@ -91,6 +106,27 @@ final class SwitchesCommand extends KernelBenchmark {
         }
         open.forEach((number, spent) -> row(number, Math.round(spent), "missed"));
         return result;
+    }
+
+    private void readMarks(Path file, LineTable table) throws IOException {
+        List<String> rows = Files.readAllLines(file);
+        for (int number : switches) {
+            BitSet instructions = new BitSet();
+            rows.stream()
+                    .filter(row -> row.startsWith(number + "\t"))
+                    .flatMap(row -> Stream.of(row.split("\\s")))
+                    .filter(word -> word.matches("[\\w/.-]+(:\\d{1,6}){2}"))
+                    .map(word -> word.split(":"))
+                    .flatMap(place ->
+                            table
+                                    .instructions(place[0], Integer.parseInt(place[1]), Integer.parseInt(place[2]))
+                                    .stream())
+                    .forEach(instructions::set);
+            if (instructions.isEmpty()) {
+                note(file + ": found no line with code for switch " + number + ", so the search is not aimed at it");
+            }
+            marks.put(number, instructions);
+        }
     }
 
     /** As with {@code --linux}, a feature that stops working is a failure. */
@@ -126,7 +162,10 @@ final class SwitchesCommand extends KernelBenchmark {
                 }
             }
         };
-        Campaign campaign = new Campaign(with(clean, batch), clean.kernel(), seed, clean.baseline(), clean.vm(), true);
+        BitSet aimed = new BitSet();
+        batch.forEach(number -> aimed.or(marks.getOrDefault(number, new BitSet())));
+        Campaign campaign = new Campaign(
+                with(clean, batch).withMarks(aimed), clean.kernel(), seed, clean.baseline(), clean.vm(), true);
         Search.Result result = before;
         try {
             result = before.plus(List.of(Session.run(campaign, before.task(0, 1, calls), budget)));
@@ -160,7 +199,7 @@ final class SwitchesCommand extends KernelBenchmark {
         }
         Finding confirmed = replay(clean, batch, finding);
         if (confirmed == null) {
-            note("does not repeat: " + keep(clean, "unexplained-" + System.nanoTime(), finding));
+            note("does not repeat: " + keep(clean.kernel(), "unexplained-" + System.nanoTime(), finding));
             return;
         }
         int first = 0;
@@ -177,24 +216,11 @@ final class SwitchesCommand extends KernelBenchmark {
         // Any switch can move the window of a race, and so seem to matter.
         boolean accepted = single || history && !confirmed.program().uses(Arg.RACE);
         if (!accepted || replay(clean, List.of(), confirmed) != null) {
-            note("not caused by one switch: " + keep(clean, "unexplained-" + System.nanoTime(), confirmed));
+            note("not caused by one switch: " + keep(clean.kernel(), "unexplained-" + System.nanoTime(), confirmed));
             return;
         }
-        keep(clean, "switch-" + number, confirmed);
+        keep(clean.kernel(), "switch-" + number, confirmed);
         found(number, confirmed.failure().title() + (single ? "" : ", if later fixes are absent too"));
-    }
-
-    private Path keep(Campaign clean, String name, Finding finding) {
-        Path file = cache.cache().privateDirectory().resolve(name + Counterexamples.ENDING);
-        Output.write(
-                file,
-                new KernelCex(
-                                clean.kernel().release(),
-                                clean.kernel().pageSize(),
-                                "pagetwin replay " + kernel.words() + " " + file,
-                                finding)
-                        .print());
-        return file;
     }
 
     /** From a fresh boot. Null if the program passes, or only shows a bug of another kind. */

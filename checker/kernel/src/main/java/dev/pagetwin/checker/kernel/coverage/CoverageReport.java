@@ -8,7 +8,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The measured coverage of a series, and its text formats. */
 public record CoverageReport(List<HunkCoverage> hunks) {
@@ -82,13 +84,17 @@ public record CoverageReport(List<HunkCoverage> hunks) {
     /** Lines that were not built have a count of 0, so that no consumer overlooks them. */
     public String lcov() {
         StringBuilder text = new StringBuilder();
-        byFile().forEach((path, lines) -> {
-            text.append("SF:" + path + "\n");
-            lines.forEach((line, status) ->
-                    text.append("DA:" + line + (status == HunkCoverage.Status.RAN ? ",1\n" : ",0\n")));
-            text.append("end_of_record\n");
-        });
+        byFile().forEach((path, lines) -> text.append(lcov(
+                path,
+                lines.keySet().stream().mapToInt(Integer::intValue),
+                line -> lines.get(line) == HunkCoverage.Status.RAN)));
         return text.toString();
+    }
+
+    /** The lcov record of one file. */
+    public static String lcov(String path, IntStream lines, IntPredicate ran) {
+        return lines.mapToObj(line -> "DA:" + line + (ran.test(line) ? ",1\n" : ",0\n"))
+                .collect(Collectors.joining("", "SF:" + path + "\n", "end_of_record\n"));
     }
 
     public JsonObject json() {
