@@ -30,6 +30,7 @@ enum {
 	NR_timer_settime = 110,
 	NR_timer_delete = 111,
 	NR_clock_gettime = 113,
+	NR_clock_getres = 114,
 	NR_clock_nanosleep = 115,
 	NR_ptrace = 117,
 	NR_sched_setscheduler = 119,
@@ -98,6 +99,7 @@ enum {
 	SEEK_HOLE = 4,
 	MS_SYNC = 4,
 	F_ADD_SEALS = 1033,
+	F_SEAL_SHRINK = 2,
 	F_SEAL_WRITE = 8,
 	SWAP_FLAG_DISCARD = 0x10000,
 	MFD_ALLOW_SEALING = 2,
@@ -135,6 +137,7 @@ enum {
 };
 enum {
 	CLOCK_MONOTONIC = 1,
+	CLOCK_MONOTONIC_COARSE = 6,
 	TIMER_ABSTIME = 1,
 	FUTEX_WAIT = 0,
 	FUTEX_WAKE = 1
@@ -154,6 +157,7 @@ enum {
 enum {
 	PROT_READ = 1,
 	PROT_WRITE = 2,
+	PROT_EXEC = 4,
 	PROT_MTE = 0x20,
 	MLOCK_ONFAULT = 1
 };
@@ -230,6 +234,7 @@ enum {
 #define UFFDIO_CONTINUE 0xc020aa07
 #define UFFDIO_POISON 0xc020aa08
 #define PAGEMAP_SCAN 0xc0606610
+#define UDMABUF_CREATE 0x40187542
 #define LOOP_SET_FD 0x4c00
 
 enum {

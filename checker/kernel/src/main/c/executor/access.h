@@ -91,6 +91,20 @@ static long splice_granule(u64 position, struct granule *data)
 	return done;
 }
 
+static long read_through_udmabuf(u64 position, struct granule *data)
+{
+	u64 request[] = { shared->file, position & -page_size, page_size };
+	long fd = sys(ioctl, udmabuf_fd, UDMABUF_CREATE, request);
+	long page = status(fd) ?: sys(mmap, 0, page_size, PROT_READ, MAP_SHARED, fd);
+
+	sys(close, fd);
+	if (page < 0)
+		return page;
+	memset(data, load(page + position % page_size), sizeof(*data));
+	sys(munmap, page, page_size);
+	return sizeof(*data);
+}
+
 static long access_proc_mem(int writes, u64 address, struct granule *data)
 {
 	int fd = open("/proc/self/mem", O_RDWR);
@@ -106,7 +120,7 @@ static int access_by_kernel(struct thread *self, u64 address)
 {
 	const struct call *call = &self->call;
 	struct access *seen = &self->message.access;
-	u64 position = call->off * shared->unit + granule_offset(call->granule);
+	u64 position = position_of(call->off) + granule_offset(call->granule);
 	struct granule data = { repeated(call->data), repeated(call->data) };
 	struct iovec local = { (u64)&data, sizeof(data) };
 	struct iovec remote = { address, sizeof(data) };
@@ -131,6 +145,9 @@ static int access_by_kernel(struct thread *self, u64 address)
 		break;
 	case CALL_FILE_SPLICE:
 		done = splice_granule(position, &data);
+		break;
+	case CALL_FILE_UDMABUF:
+		done = read_through_udmabuf(position, &data);
 		break;
 	case CALL_FILE_READ:
 		done = sys(pread, shared->file, &data, sizeof(data), position);

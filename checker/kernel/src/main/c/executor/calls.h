@@ -32,7 +32,8 @@ static int protection(const struct call *call)
 		                    [ARG_PROT_RO] = PROT_READ,
 		                    [ARG_PROT_NONE] = 0 };
 
-	return bits[call->prot] | (call->mte ? PROT_MTE : 0);
+	return bits[call->prot] | (call->mte ? PROT_MTE : 0) |
+	       (shared->setup.file == ARG_FILE_TEXT ? PROT_EXEC : 0);
 }
 
 static long do_mmap(const struct call *call)
@@ -55,12 +56,14 @@ static long do_mmap(const struct call *call)
 		return status(sys(mmap, address_of(call->va), size, protection(call), flags,
 		                  device_fd, device_address + offset));
 	return status(sys(mmap, address_of(call->va), size + call->wide * WIDE_SIZE,
-	                  protection(call), flags, shared->file, offset));
+	                  protection(call), flags, shared->file,
+	                  flags & MAP_ANONYMOUS ? 0 : position_of(call->off)));
 }
 
 static long do_munmap_all(void)
 {
-	long result = sys(munmap, BOUNDARY / 2, 2 * DETOUR_DISTANCE);
+	long result = sys(munmap, BOUNDARY / 2, 2 * DETOUR_DISTANCE)
+	                      ?: sys(munmap, shared->base, shared->setup.pages * shared->unit);
 	long huge = shared->setup.hugetlb ? read_number("/proc/self/status", "HugetlbPages:") : 0;
 
 	return result ?: huge + read_number("/proc/self/status", "VmLck:");
@@ -109,22 +112,36 @@ static long do_fork_idle(struct thread *self)
 
 /* Most kernels move one VMA at a time, and where VMAs end is their choice. So a refused range is
  * moved in halves. */
-static long do_mremap(struct thread *self, int first, int pages, int grow)
+static long move_range(struct thread *self, u64 from, u64 to, int pages, int grow)
 {
 	const struct call *call = &self->call;
 	int flags = call->to == call->va ? 0
 	                                 : MREMAP_MAYMOVE | MREMAP_FIXED |
 	                                           (call->dontunmap ? MREMAP_DONTUNMAP : 0);
-	long result = sys(mremap, address_of(call->va + first), pages * shared->unit,
-	                  (pages + grow) * shared->unit, flags, address_of(call->to + first));
+	long result =
+		sys(mremap, from, pages * shared->unit, (pages + grow) * shared->unit, flags, to);
+	u64 half = pages / 2 * shared->unit;
 
 	if (result != -EFAULT)
 		return status(result);
 	/* The attempt that failed may have moved this page already. */
 	if (pages == 1)
 		return self->repeating ? 0 : result;
-	return do_mremap(self, first, pages / 2, 0)
-	               ?: do_mremap(self, first + pages / 2, pages - pages / 2, grow);
+	return move_range(self, from, to, pages / 2, 0)
+	               ?: move_range(self, from + half, to + half, pages - pages / 2, grow);
+}
+
+static long do_mremap(struct thread *self)
+{
+	const struct call *call = &self->call;
+	u64 from = pointer_to(call->va);
+	u64 to = address_of(call->to);
+	u64 stopover = address_of(call->va) + DETOUR_DISTANCE;
+
+	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
+		return move_range(self, from, to, call->len, call->grow);
+	return move_range(self, from, stopover, call->len, 0)
+	               ?: move_range(self, stopover, to, call->len, call->grow);
 }
 
 static long do_migrate(const struct call *call)
@@ -140,12 +157,12 @@ static long do_migrate(const struct call *call)
 	int count = call->len < BATCH ? call->len : BATCH;
 
 	if (call->via == ARG_VIA_MBIND)
-		return sys(mbind, address_of(call->va), call->len * shared->unit, MPOL_PREFERRED,
+		return sys(mbind, pointer_to(call->va), call->len * shared->unit, MPOL_PREFERRED,
 		           &to, NODE_BITS, MPOL_MF_MOVE_ALL);
 	if (call->via == ARG_VIA_MIGRATE_PAGES)
 		return sys(migrate_pages, 0, NODE_BITS, &from, &to);
 	for (int i = 0; i < count; i++) {
-		pages[i] = address_of(call->va + i * call->len / count);
+		pages[i] = pointer_to(call->va + i * call->len / count);
 		nodes[i] = call->node;
 	}
 	return sys(move_pages, 0, count, pages, nodes, results, MPOL_MF_MOVE_ALL);
@@ -168,7 +185,7 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 		         (u64)entries,
 		         ENTRIES / REGION_WORDS,
 		         [11] = CATEGORIES };
-	struct range in_file = { address - shared->base, size };
+	struct range in_file = { position_of(call->va), size };
 	long result;
 	int fd;
 
@@ -202,7 +219,7 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 		result = sys(ioctl, fd, PAGEMAP_SCAN, scan);
 	else
 		result = sys(pread, fd, entries, pages * sizeof(*entries),
-		             address / page_size * sizeof(*entries));
+		             address_of(call->va) / page_size * sizeof(*entries));
 	sys(close, fd);
 	return result;
 }
@@ -237,15 +254,43 @@ static long do_khugepaged(void)
 	return result;
 }
 
-static long do_hold(struct resources *own, u64 address)
+/* A scan starts only at a timer tick that finds the thread running. */
+static long do_numa_scan(void)
 {
-	struct iovec byte = { address, 1 };
+	enum {
+		SCANS = 3,
+		MARGIN = 30 * MICROSECOND
+	};
+	long result = echo("/proc/sys/kernel/numa_balancing", "1");
+	struct timespec period;
+
+	sys(clock_getres, CLOCK_MONOTONIC_COARSE, &period);
+	for (int i = 0; i < SCANS && !result; i++) {
+		long tick = ((now() + clock_offset) / period.nanoseconds + 1) * period.nanoseconds;
+
+		sleep(TIMER_ABSTIME, tick - TIMER_SLACK - MARGIN);
+		spin_until(tick - clock_offset + MARGIN);
+	}
+	echo("/proc/sys/kernel/numa_balancing", "0");
+	return result;
+}
+
+static long do_release(struct resources *own)
+{
 
 	for (int i = 0; i < ARRAY_SIZE(own->pipe); i++) {
 		if (own->pipe[i])
 			sys(close, own->pipe[i]);
 		own->pipe[i] = 0;
 	}
+	return 0;
+}
+
+static long do_hold(struct resources *own, u64 address)
+{
+	struct iovec byte = { address, 1 };
+
+	do_release(own);
 	return sys(pipe2, own->pipe) ?: status(sys(vmsplice, own->pipe[1], &byte, 1));
 }
 
@@ -462,15 +507,16 @@ static long make_call(struct thread *self)
 	u64 address = address_of(call->va);
 	u64 size = call->len * shared->unit;
 	u64 kept = call->granule * shared->unit / GRANULES;
-	u64 position = call->off * shared->unit + kept;
+	u64 position = position_of(call->off) + kept;
+	u64 pointer = pointer_to(call->va);
 
 	if (advice[call->type])
-		return sys(madvise, address, size, advice[call->type]);
+		return sys(madvise, pointer, size, advice[call->type]);
 	switch (call->type) {
 	case CALL_MMAP:
 		return do_mmap(call);
 	case CALL_MUNMAP:
-		return sys(munmap, address, size);
+		return sys(munmap, pointer, size);
 	case CALL_MUNMAP_ALL:
 		return do_munmap_all();
 	case CALL_DETOUR:
@@ -478,13 +524,13 @@ static long make_call(struct thread *self)
 	case CALL_REMAP_FILE_PAGES:
 		return sys(remap_file_pages, address, size, 0, position / page_size);
 	case CALL_MPROTECT:
-		return sys(mprotect, address, size, protection(call));
+		return sys(mprotect, pointer, size, protection(call));
 	case CALL_MREMAP:
-		return do_mremap(self, 0, call->len, call->grow);
+		return do_mremap(self);
 	case CALL_MLOCK:
-		return sys(mlock2, address, size, call->populate ? 0 : MLOCK_ONFAULT);
+		return sys(mlock2, pointer, size, call->populate ? 0 : MLOCK_ONFAULT);
 	case CALL_MUNLOCK:
-		return sys(munlock, address, size);
+		return sys(munlock, pointer, size);
 	case CALL_VMLCK:
 		return read_number("/proc/self/status", "VmLck:") * 1024 / (long)page_size;
 	case CALL_FORK:
@@ -500,13 +546,15 @@ static long make_call(struct thread *self)
 	case CALL_UNPIN:
 		return do_unpin(own);
 	case CALL_HOLD:
-		return do_hold(own, address);
+		return do_hold(own, pointer);
+	case CALL_RELEASE:
+		return do_release(own);
 	case CALL_PUNCH:
 		return sys(fallocate, shared->file, FALLOC_PUNCH_HOLE | FALLOC_KEEP_SIZE, position,
 		           size - kept);
 	case CALL_TRUNCATE:
 		return sys(ftruncate, shared->file, position)
-		               ?: sys(ftruncate, shared->file, shared->setup.pages * shared->unit);
+		               ?: sys(ftruncate, shared->file, position_of(shared->setup.pages));
 	case CALL_FALLOCATE:
 		return sys(fallocate, shared->file, FALLOC_KEEP_SIZE, position, size);
 	case CALL_FILE_SYNC:
@@ -520,14 +568,14 @@ static long make_call(struct thread *self)
 	case CALL_UFFD_REGISTER ... CALL_UFFD_POISON:
 		return do_userfaultfd(own->uffd, call, address, size);
 	case CALL_KSM:
-		return do_ksm(address, size);
+		return do_ksm(pointer, size);
 	case CALL_SPLIT:
 		return print(split_fd, "%d,0x%x,0x%x,%d", self->tid, address, address + page_size,
 		             call->order);
 	case CALL_MIGRATE:
 		return do_migrate(call);
 	case CALL_INSPECT:
-		return status(do_inspect(call, address, size));
+		return status(do_inspect(call, pointer, size));
 	case CALL_RECLAIM:
 		return do_reclaim(size);
 	case CALL_SWAPOFF:
@@ -538,6 +586,8 @@ static long make_call(struct thread *self)
 		return set_zswap(call->zswap);
 	case CALL_TUNE:
 		return tune(call->knob);
+	case CALL_NUMA_SCAN:
+		return do_numa_scan();
 	case CALL_KHUGEPAGED:
 		return do_khugepaged();
 	case CALL_COMPACT:

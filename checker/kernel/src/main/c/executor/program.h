@@ -66,16 +66,6 @@ static void report(struct thread *self, struct result result)
 	shared->completed++;
 }
 
-/* Under icount this takes exactly as many instructions as there are nanoseconds left, and a few. */
-static void spin_until(long time)
-{
-	long left = time - now();
-
-	if (left > 0)
-		asm volatile("tbz %0, 0, 1f\n nop\n 1: sub %0, %0, 2\n tbz %0, 63, 1b"
-		             : "+r"(left));
-}
-
 /* Arms the racer or the fatal signal, and returns when the call is due. */
 static void schedule(struct thread *self)
 {

@@ -208,13 +208,13 @@ static long read_term(const struct term *term)
 
 	sys(close, fd);
 	text[size < 0 ? 0 : size] = 0;
-	for (const char *line = text; *line; line++) {
-		const char *at = line, *key = term->key;
+	for (const char *word = text; *word; word++) {
+		const char *at = word, *key = term->key;
 		u64 value = 0;
 
 		for (; *key && *at == *key; at++)
 			key++;
-		if (*key || (line > text && line[-1] != '\n'))
+		if (*key || (word > text && word[-1] > ' '))
 			continue;
 		while (*at == ' ')
 			at++;

@@ -22,13 +22,13 @@ struct check {
 
 #define VALUES(...) (const long[]){ __VA_ARGS__ }, sizeof((long[]){ __VA_ARGS__ }) / sizeof(long)
 
-/* An amount that must not grow: a sum of numbers, each after a key at the start of a line. */
+/* An amount that must not grow: a sum of numbers, each after a key at the start of a word. */
 struct gauge {
 	const char *name;
 	struct term {
 		int sign;
 		const char *path, *key;
-	} terms[5];
+	} terms[12];
 };
 
 struct test {

@@ -142,6 +142,9 @@ static struct timespec timespec(long nanoseconds)
 	return (struct timespec){ nanoseconds / SECOND, nanoseconds % SECOND };
 }
 
+/* By this much the kernel may prolong a sleep. */
+#define TIMER_SLACK (50 * MICROSECOND)
+
 /* Costs no host time: QEMU skips ahead while the guest is idle. */
 static void sleep(int flags, long nanoseconds)
 {
@@ -160,6 +163,16 @@ static long now(void)
 	             :
 	             : "memory");
 	return ticks / frequency * SECOND + ticks % frequency * SECOND / frequency;
+}
+
+/* Under icount this takes exactly as many instructions as there are nanoseconds left, and a few. */
+static void spin_until(long time)
+{
+	long left = time - now();
+
+	if (left > 0)
+		asm volatile("tbz %0, 0, 1f\n nop\n 1: sub %0, %0, 2\n tbz %0, 63, 1b"
+		             : "+r"(left));
 }
 
 static void post(int *event)

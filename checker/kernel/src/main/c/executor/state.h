@@ -68,6 +68,8 @@ static struct shared {
 	/* One bit for each knob that is not at its default. */
 	int tuned;
 	u64 base;
+	/* The offset in the file of its first page under test. */
+	u64 origin;
 	/* The size of a page, or of a huge page in a hugetlb program. */
 	u64 unit;
 	int file;
@@ -81,7 +83,7 @@ static struct shared {
 static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
-static int reclaim_fd, split_fd, source_fd, device_fd;
+static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd;
 static u64 device_address;
 /* A mapping of source_fd, which holds each value of a granule, and from the second page on the
  * source of UFFDIO_COPY. */
@@ -102,6 +104,19 @@ static void send(struct thread *self, int type, int size)
 static u64 address_of(int page)
 {
 	return shared->base + page * shared->unit;
+}
+
+/* An address for a system call that must ignore its tag. */
+static u64 pointer_to(int page)
+{
+	u64 tag = shared->setup.tagged ? 1 + page % (TAGS - 1) : 0;
+
+	return address_of(page) | tag << TAG_SHIFT;
+}
+
+static u64 position_of(int page)
+{
+	return shared->origin + page * shared->unit;
 }
 
 /* The offset of a granule in its page. In a page larger than 4K they are spread from the first

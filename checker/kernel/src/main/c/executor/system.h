@@ -4,6 +4,8 @@
 
 #define THP "/sys/kernel/mm/transparent_hugepage/"
 #define KSM "/sys/kernel/mm/ksm/"
+#define NUMA "/debug/sched/numa_balancing/"
+#define DISK_FILE "/disk/lost+found/file"
 #define CGROUP "/cgroup/programs/"
 
 enum {
@@ -11,12 +13,13 @@ enum {
 	TINY_SWAP_PAGES = 6,
 	SOURCE_SIZE = 4 << 20,
 	SWAP_FILE_SIZE = 1 << 20,
-	SPARE_SWAP = ARG_SWAP_FILE + 1
+	SPARE_SWAP = ARG_SWAP_ONE_SLOT + 1
 };
 
 static const char *const swap_devices[] = {
 	[ARG_SWAP_ZRAM] = "zram0", [ARG_SWAP_BRD] = "ram0",          [ARG_SWAP_LOOP] = "loop0",
-	[ARG_SWAP_TINY] = "loop1", [ARG_SWAP_FILE] = "../disk/swap", [SPARE_SWAP] = "loop2",
+	[ARG_SWAP_TINY] = "loop1", [ARG_SWAP_FILE] = "../disk/swap", [ARG_SWAP_ONE_SLOT] = "zram1",
+	[SPARE_SWAP] = "loop2",
 };
 
 static char *swap_path(char path[TEXT_SIZE], int device)
@@ -37,9 +40,10 @@ static void attach_loop(const char *device, int file)
 static void make_swap(int device)
 {
 	static const char magic[] = "SWAPSPACE2";
-	u32 pages = device == ARG_SWAP_FILE   ? SWAP_FILE_SIZE / page_size
-	            : device >= ARG_SWAP_TINY ? TINY_SWAP_PAGES
-	                                      : SWAP_SIZE / page_size;
+	u32 pages = device == ARG_SWAP_FILE       ? SWAP_FILE_SIZE / page_size
+	            : device == ARG_SWAP_ONE_SLOT ? 2
+	            : device >= ARG_SWAP_TINY     ? TINY_SWAP_PAGES
+	                                          : SWAP_SIZE / page_size;
 	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
 	char path[TEXT_SIZE];
 	int fd;
@@ -48,7 +52,7 @@ static void make_swap(int device)
 		fd = open(swap_path(path, device), O_RDWR | O_CREAT);
 		sys(write, fd, source + page_size, SWAP_FILE_SIZE);
 		sys(close, fd);
-	} else if (device >= ARG_SWAP_LOOP) {
+	} else if (device >= ARG_SWAP_LOOP && device != ARG_SWAP_ONE_SLOT) {
 		format(path, "/ram/%s", swap_devices[device]);
 		fd = open(path, O_RDWR | O_CREAT);
 		sys(ftruncate, fd, pages * page_size);
@@ -222,15 +226,21 @@ static u64 huge_flag(void)
 
 static long create_file(const struct call *setup)
 {
-	if (setup->file == ARG_FILE_DISK) {
-		shared->file = open("/disk/lost+found/file", O_RDWR | O_CREAT);
-		sys(unlinkat, AT_FDCWD, "/disk/lost+found/file");
-	} else {
-		shared->file =
-			sys(memfd_create, "file",
-		            MFD_ALLOW_SEALING | (setup->hugetlb ? MFD_HUGETLB | huge_flag() : 0));
+	int flags = MFD_ALLOW_SEALING | (setup->hugetlb ? MFD_HUGETLB | huge_flag() : 0);
+	long result;
+
+	shared->file =
+		setup->file ? open(DISK_FILE, O_RDWR | O_CREAT) : sys(memfd_create, "file", flags);
+	result = status(shared->file) ?: sys(ftruncate, shared->file, position_of(setup->pages));
+	if (setup->file == ARG_FILE_TEXT) {
+		sys(close, shared->file);
+		shared->file = open(DISK_FILE, O_RDONLY);
 	}
-	return status(shared->file) ?: sys(ftruncate, shared->file, setup->pages * shared->unit);
+	if (setup->file)
+		sys(unlinkat, AT_FDCWD, DISK_FILE);
+	if (setup->sealed)
+		result = result ?: sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_SHRINK);
+	return result;
 }
 
 static long apply_setup(const struct call *setup)
@@ -238,7 +248,8 @@ static long apply_setup(const struct call *setup)
 	long result;
 
 	shared->unit = page_size << setup->hugetlb;
-	shared->base = BOUNDARY - setup->below * shared->unit;
+	shared->base = setup->low ? 0 : BOUNDARY - setup->below * shared->unit;
+	shared->origin = setup->origin ? (1UL << setup->origin) - setup->below * shared->unit : 0;
 	reset_knobs();
 	result = create_file(setup);
 	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)
@@ -324,6 +335,13 @@ static void prepare_system(void)
 {
 	static const char *const settings[][2] = {
 		{ "/cgroup/cgroup.subtree_control", "+memory" },
+		{ "/cgroup/cgroup.subtree_control", "+hugetlb" },
+		/* With a scan size this small, the kernel allows a scan at every tick. */
+		{ NUMA "scan_size_mb", "2" },
+		{ NUMA "scan_delay_ms", "0" },
+		{ NUMA "scan_period_min_ms", "0" },
+		{ NUMA "scan_period_max_ms", "0" },
+		{ "/proc/sys/vm/mmap_min_addr", "0" },
 		{ THP "enabled", "madvise" },
 		{ THP "shmem_enabled", "advise" },
 		{ KSM "sleep_millisecs", "1" },
@@ -354,6 +372,8 @@ static void prepare_system(void)
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);
 	echo("/sys/block/zram0/disksize", "%d", SWAP_SIZE);
+	read_number("/sys/class/zram-control/hot_add", "");
+	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
 	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
 	/* Swap on a rotating disk has an allocator of its own. */
 	echo("/sys/block/loop3/queue/rotational", "1");
@@ -364,6 +384,7 @@ static void prepare_system(void)
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open("/debug/split_huge_pages", O_WRONLY);
+	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
 	device_fd = open("/dev/mem", O_RDWR);
 	device_address = read_number("/proc/cmdline", "device_megabyte=") << 20;
 	/* Committed_AS stops at 0, which would hide memory that is uncharged twice. */

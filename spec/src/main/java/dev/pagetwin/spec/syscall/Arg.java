@@ -78,10 +78,18 @@ public enum Arg {
     BELOW(0, 4095),
     /** If not 0, all memory is hugetlb of this order, and "page" means such a huge page. */
     HUGETLB(0, 13),
-    /** The program's file is a memfd, or lies on a disk file system. */
-    FILE("memfd", "disk"),
-    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, or a file. */
-    SWAP("zram", "brd", "loop", "tiny", "file"),
+    /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
+    LOW,
+    /** System calls get tagged pointers wherever the tagged address ABI allows them. */
+    TAGGED,
+    /** The program's file is a memfd, or lies on a disk file system. Unchecked programs: it is read-only and executable. */
+    FILE("memfd", "disk", "text"),
+    /** If not 0, the pages of a memfd lie around byte 2 to the power of this, as those of the range lie around its boundary. */
+    ORIGIN(0, 62),
+    /** The memfd has {@code F_SEAL_SHRINK}. */
+    SEALED,
+    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, or a zram that reuses its only slot. */
+    SWAP("zram", "brd", "loop", "tiny", "file", "one-slot"),
     /** A folio order. */
     ORDER(0, 13),
     /** Whether all smaller folio orders are enabled too. */

@@ -48,7 +48,11 @@ public enum CallType {
             PAGES,
             BELOW,
             HUGETLB,
+            Arg.LOW,
+            Arg.TAGGED,
             FILE,
+            Arg.ORIGIN,
+            Arg.SEALED,
             SWAP,
             ORDER,
             SMALLER,
@@ -119,6 +123,7 @@ public enum CallType {
     TRUNCATE("truncate", FileCalls.TRUNCATE, OFF, GRANULE),
     FILE_READ("file.read", FileCalls.READ, OFF, GRANULE),
     FILE_SPLICE("file.splice", FileCalls.SPLICE, OFF, GRANULE),
+    FILE_UDMABUF("file.udmabuf", FileCalls.UDMABUF, OFF, GRANULE),
     FILE_WRITE("file.write", FileCalls.WRITE, OFF, GRANULE, DATA),
 
     UFFD_REGISTER("uffd.register", Userfaultfd.REGISTER, VA, LEN, MODE, Arg.ENDS_WP),
@@ -155,6 +160,8 @@ public enum CallType {
     INSPECT("inspect", Rule.INVISIBLE, VA, LEN, WALK),
     /** Takes a reference to a page with vmsplice, and drops the one that was taken before. */
     HOLD("hold", Rule.INVISIBLE, VA),
+    /** Drops that reference. */
+    RELEASE("release", Rule.INVISIBLE),
     FALLOCATE("fallocate", Rule.INVISIBLE, OFF, LEN),
     /** {@code fsync}, then {@code POSIX_FADV_DONTNEED}. */
     FILE_SYNC("file.sync", Rule.INVISIBLE),
@@ -169,6 +176,8 @@ public enum CallType {
     TUNE("tune", Rule.INVISIBLE, Arg.KNOB),
     /** Forks children that do nothing, and kills them when all exist. */
     FORK_IDLE("fork.idle", Rule.INVISIBLE, Arg.COUNT),
+    /** Lets NUMA balancing arm hinting faults, which may then migrate their pages ({@code task_numa_work}). */
+    NUMA_SCAN("numa.scan", Rule.INVISIBLE),
     KHUGEPAGED("khugepaged", Rule.INVISIBLE),
     COMPACT("compact", Rule.INVISIBLE),
     /** Runs the shrinkers, among them those of deferred splits and of zswap. */

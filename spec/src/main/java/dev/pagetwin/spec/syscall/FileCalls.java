@@ -15,7 +15,7 @@ final class FileCalls {
 
     /** Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}). */
     static final Rule TRUNCATE = Rule.changing(
-            (memory, call) -> !memory.hugetlb() || !call.has(Arg.GRANULE),
+            (memory, call) -> !memory.setup().has(Arg.SEALED) && !(memory.hugetlb() && call.has(Arg.GRANULE)),
             (memory, call) -> cut(
                     memory,
                     call,
@@ -30,6 +30,11 @@ final class FileCalls {
     static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read);
 
     static final Rule SPLICE = Rule.observing(Rule::notHugetlb, FileCalls::read);
+
+    /** Reads through a dma-buf that pins the page ({@code memfd_pin_folios}). The kernel may refuse to make one. */
+    static final Rule UDMABUF = Rule.observing(
+            (memory, call) -> memory.setup().has(Arg.SEALED),
+            (memory, call, seen) -> read(memory, call, new Observation(seen.result(), seen.pages(), true)));
 
     static final Rule WRITE = Rule.observing(
             Rule::notHugetlb,

@@ -87,7 +87,9 @@ final class Mappings {
             Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
             return call.has(Arg.GROW) && memory.all(added, vma -> !vma.mapped());
         }
-        return !call.range().overlaps(call.destination());
+        // A range that moves onto itself takes two system calls, by way of a free place.
+        return !call.range().overlaps(call.destination())
+                || !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
     }
 
     private static boolean isolated(Memory memory, Call call) {

@@ -89,6 +89,7 @@ public final class Memory {
             }
         }
         return alive(call.mm())
+                && !(call.has(Arg.WIDE) && setup.has(Arg.LOW))
                 && Math.max(call.range().end(), call.destination().end()) <= pages()
                 && call.get(Arg.OFF) + call.len() <= pages()
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;

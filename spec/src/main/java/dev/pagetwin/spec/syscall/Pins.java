@@ -22,7 +22,13 @@ final class Pins {
 
     private static boolean pinnable(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
-        return vma.permits(Flag.WRITE) && !vma.registered() && !vma.has(Flag.DROPPABLE) && !memory.onDisk(vma);
+        // io_uring takes address 0 for no buffer.
+        boolean nullPointer = memory.setup().has(Arg.LOW) && call.va() == 0;
+        return !nullPointer
+                && vma.permits(Flag.WRITE)
+                && !vma.registered()
+                && !vma.has(Flag.DROPPABLE)
+                && !memory.onDisk(vma);
     }
 
     private static Memory write(Memory memory, Call call, UnaryOperator<Content> change) {

@@ -20,8 +20,9 @@ public record Step(List<Call> calls) {
             EnumSet.of(CallType.SWAPOFF),
             EnumSet.of(CallType.THP),
             EnumSet.of(CallType.ZSWAP),
+            EnumSet.of(CallType.NUMA_SCAN),
             EnumSet.of(CallType.TUNE, CallType.KSM),
-            EnumSet.of(CallType.HOLD));
+            EnumSet.of(CallType.HOLD, CallType.RELEASE));
 
     /** Even an unchecked program cannot make these unless they are defined. */
     private static final Set<CallType> GUARDED =
@@ -51,8 +52,7 @@ public record Step(List<Call> calls) {
         if (first().get(Arg.RACE) != calls.size() - 1
                 || race() && !mayOverlap(before)
                 || first().has(Arg.KILL) && !killable(before)
-                || !before.unchecked()
-                        && (before.setup().has(Arg.HANDLER) || before.setup().has(Arg.POOL))) {
+                || !Settings.consistent(before.setup())) {
             return null;
         }
         Memory after = null;
@@ -107,7 +107,8 @@ public record Step(List<Call> calls) {
                 && switch (first().type()) {
                     case READ, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE, PIN ->
                         true;
-                    case THP, ZSWAP, KSM, TUNE, FORK, FORK_IDLE, PTRACE_PEEK, PTRACE_POKE, MUNMAP_ALL -> false;
+                    case THP, ZSWAP, NUMA_SCAN, KSM, TUNE, FORK, FORK_IDLE, PTRACE_PEEK, PTRACE_POKE, MUNMAP_ALL ->
+                        false;
                     default -> first().type().invisible() || before.unchecked();
                 };
     }
@@ -133,6 +134,7 @@ public record Step(List<Call> calls) {
     private boolean linearizable() {
         return (first().type().access() || first().type().invisible() || orderedByOnePage())
                 && calls.stream().allMatch(Step::atomicPerPage)
+                && !seesHalfOfMunmap()
                 && calls.stream().skip(1).noneMatch(call -> disturbs(first(), call) || disturbs(call, first()));
     }
 
@@ -145,6 +147,15 @@ public record Step(List<Call> calls) {
                 calls.stream().skip(1).filter(call -> !call.type().invisible()).toList();
         return calls.stream().noneMatch(call -> call.type().access() || FILLS.contains(call.type()))
                 || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
+    }
+
+    /** munmap drops the VMA before its PTEs. In between, an access that needs the kernel fails and a later one may not. */
+    private boolean seesHalfOfMunmap() {
+        return first().type() == CallType.MUNMAP
+                && calls.stream()
+                                .filter(call -> call.type().access() && call.mm() == first().mm())
+                                .count()
+                        > 1;
     }
 
     private static boolean samePage(Call one, Call other) {
@@ -166,8 +177,8 @@ public record Step(List<Call> calls) {
         if (call.type() == CallType.DETOUR) {
             return call.mm() == other.mm();
         }
-        // A pipe holds the page itself, so it shows what is written after the page has left the file.
-        if (call.type() == CallType.FILE_SPLICE) {
+        // A pipe or dma-buf holds the page itself, so it shows what is written after the page has left the file.
+        if (call.type() == CallType.FILE_SPLICE || call.type() == CallType.FILE_UDMABUF) {
             return true;
         }
 

@@ -56,6 +56,7 @@ class OracleTest {
             mprotect prot=ro; store | SIGSEGV | ok | WRONG_FAULT
             mprotect prot=none; mprotect; ldg | tag 3 | tag 0 | LOST_TAGS
             mremap to=3; read va=3 | data 5 tag 3 | data 5 | LOST_TAGS
+            mmap len=3; store len=3 data=1 vary=by-page; mremap va=1 len=2 to=0; load va=1 | data 3 | data 2 | WRONG_DATA
             mremap to=3; load | SIGSEGV | ok | WRONG_FAULT
             mremap to=3 dontunmap=yes; load | data 0 | data 5 | WRONG_DATA
             mremap va=2 to=2 grow=1; load va=3 | data 0 | SIGSEGV | WRONG_FAULT
@@ -85,6 +86,7 @@ class OracleTest {
             mmap map=private; store data=7; truncate; load | data 0 | data 7 | WRONG_DATA
             file.write data=7; read va=1 | data 7 tag 4 | data 7 | LOST_TAGS
             file.splice | data 6 | data 0 | LOST_DATA
+            file.udmabuf | data 6, ERROR | data 0 | LOST_DATA
             file.write | ok | ERROR | WRONG_FAULT
             uffd.register va=2; load va=2 | SIGBUS, ok | SIGSEGV | WRONG_FAULT
             uffd.register; load | data 5 | SIGBUS | WRONG_FAULT
@@ -138,10 +140,11 @@ class OracleTest {
     @ParameterizedTest
     @MethodSource("rules")
     void acceptsAndRejects(String calls, String accepted, String rejected, Violation.Kind kind) throws Violation {
+        String start = calls.contains("udmabuf") ? START.replace("setup", "setup sealed=yes") : START;
         for (String seen : accepted.split(", ")) {
-            judge(START + calls + ": " + seen);
+            judge(start + calls + ": " + seen);
         }
-        assertThatThrownBy(() -> judge(START + calls + ": " + rejected))
+        assertThatThrownBy(() -> judge(start + calls + ": " + rejected))
                 .isInstanceOfSatisfying(
                         Violation.class, e -> assertThat(e.mismatch().kind()).isEqualTo(kind));
     }
@@ -153,6 +156,21 @@ class OracleTest {
                         onlyUnchecked().flatMap(OracleTest::types).filter(type -> type.rule() == Rule.UNDEFINED)))
                 .containsAll(EnumSet.complementOf(EnumSet.of(CallType.SETUP)));
         assertThat(rules().map(row -> Violation.Kind.valueOf((String) row[3]))).contains(Violation.Kind.values());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            low=yes pages=32; mmap | low=yes pages=33; mmap
+            low=yes; mmap | low=yes; mmap wide=yes
+            low=yes pages=2; mmap va=1; pin va=1 | low=yes; mmap; pin
+            origin=31; mmap | origin=30; mmap
+            file=disk; mmap | file=disk origin=32; mmap
+            file=text unchecked=yes; mmap | file=text; mmap
+            sealed=yes; punch | sealed=yes; truncate
+            """)
+    void theSetupLimitsWhatIsDefined(String defined, String undefined) {
+        assertThat(program("setup " + defined).defined()).isEqualTo(program("setup " + defined));
+        assertThat(program("setup " + undefined).defined()).isNotEqualTo(program("setup " + undefined));
     }
 
     @Test
@@ -180,6 +198,9 @@ class OracleTest {
             mprotect prot=ro; mem.write; mem.read; mprotect prot=none; mem.read | mprotect prot=ro; mem.read; mprotect prot=none
             mmap wide=yes; mremap.detour; munmap.all fail-nth=1; load | load
             file.splice race=1; punch | file.splice; punch
+            pin va=1 race=1; truncate | pin va=1; truncate
+            munmap race=2; store; load | munmap; store; load
+            file.udmabuf; load | load
             checked-load fail-nth=1; load | load
             """)
     void undefinedCallsAreDroppedAndUndefinedRacesRunInSequence(String calls, String kept) {

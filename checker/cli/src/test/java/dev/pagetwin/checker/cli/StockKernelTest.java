@@ -35,6 +35,18 @@ class StockKernelTest {
         return ran;
     }
 
+    /** Each needs its own code in the executor, which would otherwise fail unnoticed, as a SKIP. */
+    @Test
+    void theRarerSettingsAndCallsWork(@TempDir Path temp) throws IOException {
+        Program program = Program.parse(
+                "setup pages=2 below=1 tagged=yes origin=44 sealed=yes; mmap len=2 map=shared mte=yes;"
+                        + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
+        Finding finding =
+                new Finding(program, new Failure(Failure.Source.OBSERVATION, "lost tags", 7, "none", "", null));
+        Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
+        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: 1 PASS");
+    }
+
     @Test
     void anInjectedBugIsDetectedAndShrunk(@TempDir Path temp) throws IOException {
         Finding finding = new Finding(

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * probe, {@code CONT} and {@code PMD} stand for the folio orders of a contpte block and of a PMD mapping.
  */
 public enum Feature {
-    ZRAM("swap on zram", "setup swap=zram; mmap", word(Arg.SWAP, "zram")),
+    ZRAM("swap on zram", "setup swap=zram; mmap", word(Arg.SWAP, "zram").or(word(Arg.SWAP, "one-slot"))),
     BRD("swap on brd", "setup swap=brd; mmap", word(Arg.SWAP, "brd")),
     LOOP(
             "swap on a loop device",
@@ -30,6 +30,8 @@ public enum Feature {
             arg(Arg.MTE).and(use -> use.setup().has(Arg.HUGETLB))),
     DISK("files on disk", "setup file=disk; mmap map=shared", arg(Arg.FILE)),
     DEVICE("device memory (/dev/mem)", "setup unchecked=yes; mmap map=shared device=yes", arg(Arg.DEVICE)),
+    LOW("mappings at address 0", "setup low=yes; mmap; uffd.register", arg(Arg.LOW)),
+    UDMABUF("udmabuf", "setup sealed=yes; file.write; file.udmabuf", arg(Arg.SEALED)),
     DROPPABLE("MAP_DROPPABLE", "mmap map=droppable", word(Arg.MAP, "droppable")),
     GUARD(
             "guard regions",
@@ -56,6 +58,15 @@ public enum Feature {
     KSM("KSM", "mmap; ksm", calls(CallType.KSM, CallType.UNMERGEABLE)),
     SPLIT("split_huge_pages", "mmap; split", calls(CallType.SPLIT)),
     MIGRATE("NUMA migration", "mmap; store; migrate node=1", calls(CallType.MIGRATE)),
+    NUMA_BALANCING(
+            "NUMA balancing",
+            "mmap; store; migrate node=1; numa.scan; load",
+            calls(CallType.NUMA_SCAN),
+            "numa_hint_faults"),
+    FILE_THP(
+            "THP for read-only files",
+            "setup pages=512 order=PMD file=text unchecked=yes; mmap len=512 map=private prot=ro populate=yes; collapse len=512",
+            word(Arg.FILE, "text")),
     MEMCG("memory cgroups", "setup limit=64; reclaim", calls(CallType.RECLAIM).or(arg(Arg.LIMIT))),
     MGLRU("MGLRU", "setup mglru=yes; mmap", arg(Arg.MGLRU)),
     FAIL_NTH("allocation failures", "munmap fail-nth=1", arg(Arg.FAIL_NTH)),
@@ -69,6 +80,8 @@ public enum Feature {
             "MADV_COLLAPSE on shmem",
             "setup pages=512 order=PMD; thp; mmap len=512 map=shared; store; collapse len=512",
             ""),
+    KSM_MERGE("merging by KSM", "setup pages=2; mmap len=2; store len=2 data=1; ksm len=2; store", "cow_ksm"),
+    MOVE_PAGES("migration by move_pages", "mmap; store; migrate; migrate node=1", "pgmigrate_success"),
     LAZY_FREE("reclaim after MADV_FREE", "mmap; store; madvise.free; madvise.pageout", "pglazyfreed"),
     RECLAIM(
             "reclaim from the LRU",
@@ -79,7 +92,8 @@ public enum Feature {
             "setup pages=64 mglru=yes; mmap len=64; store len=64 data=1; reclaim len=64; reclaim len=64",
             "pswpout"),
 
-    ZSWAP("zswap", "zswap zswap=yes", arg(Arg.ZSWAP).or(calls(CallType.ZSWAP)));
+    ZSWAP("zswap", "zswap zswap=yes", arg(Arg.ZSWAP).or(calls(CallType.ZSWAP))),
+    ZSWAP_STORE("storing in zswap", "setup zswap=yes; mmap; store data=1; madvise.pageout", "zswpout");
 
     /** A call in a program with this setup. */
     record Use(Call setup, Call call, int pmdOrder) {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.kernel.vm.VmConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** An amount that must not grow from one run of a program to the next: a sum of the kernel's counters. */
 public record Gauge(String name, List<Term> terms) {
@@ -12,7 +13,7 @@ public record Gauge(String name, List<Term> terms) {
 
     private static final String MEMINFO = "/proc/meminfo";
 
-    /** The number after a key at the start of a line, times 1 or -1. */
+    /** The number after a key at the start of a word, times 1 or -1. */
     public record Term(int sign, String path, String key) {
         private Term negated() {
             return new Term(-sign, path, key);
@@ -39,6 +40,16 @@ public record Gauge(String name, List<Term> terms) {
                 new Gauge("mlocked pages", vmstat("mlock")),
                 new Gauge("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
                 new Gauge("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
+                // A counter is printed as 0 if it is negative. So the sum grows if a page is uncounted on the wrong
+                // node.
+                new Gauge(
+                        "pages in the counters of nodes",
+                        onEachNode(
+                                "anon_pages",
+                                "shmem",
+                                "anon_transparent_hugepages",
+                                "shmem_hugepages",
+                                "file_hugepages")),
                 new Gauge("page tables", vmstat("page_table_pages")),
                 new Gauge(
                         "pins",
@@ -61,6 +72,8 @@ public record Gauge(String name, List<Term> terms) {
                         "releases of hugetlb reservations",
                         pool(cont, "resv").negated(),
                         pool(pmd, "resv").negated()),
+                new Gauge("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
+                new Gauge("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
                 new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
         for (String slab : VmConfig.COUNTED_SLABS) {
             gauges.add(new Gauge(slab + " objects", new Term(1, "/sys/kernel/slab/" + slab + "/objects", "")));
@@ -83,6 +96,19 @@ public record Gauge(String name, List<Term> terms) {
 
     private static Term vmstat(String key) {
         return new Term(1, "/proc/vmstat", "nr_" + key + " ");
+    }
+
+    private static List<Term> onEachNode(String... keys) {
+        return Stream.of(keys)
+                .flatMap(key -> Stream.of(0, 1)
+                        .map(node ->
+                                new Term(1, "/sys/devices/system/node/node" + node + "/vmstat", "nr_" + key + " ")))
+                .toList();
+    }
+
+    private static Term hugetlbCharge(long size, String file, String key) {
+        String name = size < 1 << 20 ? (size >> 10) + "KB" : (size >> 20) + "MB";
+        return new Term(1, "/cgroup/programs/hugetlb." + name + "." + file, key);
     }
 
     private static Term pool(long size, String counter) {

@@ -31,6 +31,7 @@ final class Generator {
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
     private final int[] weights;
+    private final int[] rivals;
     private final int[] backings;
     private final int taggedInFour;
     private final boolean fewValues;
@@ -40,6 +41,9 @@ final class Generator {
     private final boolean wide;
     private final int callsPerChain;
     private final BitSet touched = new BitSet();
+    /** Whether pages may have become shared since the last mmap. */
+    private boolean sharing;
+
     private Memory memory;
     private Range focus = new Range(0, 0, 1);
 
@@ -55,13 +59,16 @@ final class Generator {
         this.memory = Memory.initial(setup);
         this.maxAccess = setup.get(Arg.PAGES) > 8 * MAX_ACCESS ? MAX_ACCESS_IF_LARGE : MAX_ACCESS;
         this.callsPerChain = model.calls().isEmpty() ? dice.of(1, 1, 3, 40) : 40;
-        this.wide = model.uses(Arg.WIDE) || dice.oneIn(setup.has(Arg.HUGETLB) ? 4 : 10);
+        this.wide = model.uses(Arg.WIDE) || !setup.has(Arg.LOW) && dice.oneIn(setup.has(Arg.HUGETLB) ? 4 : 10);
         int files = setup.has(Arg.FILE) ? 40 : model.uses(Arg.MAP) ? 6 : dice.of(0, 0, 0, 2, 6, 40, 40);
-        this.backings = new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
+        this.backings = setup.is(Arg.FILE, "text")
+                ? new int[] {1, 1, 12, 0}
+                : new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
         this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         this.weights = Weights.draw(dice, setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses);
+        this.rivals = Weights.rivals(setup, kernel.pmdOrder(), files > 0);
         weights[CallType.DETOUR.ordinal()] = wide ? 40 : 0;
     }
 
@@ -115,20 +122,30 @@ final class Generator {
         int mm = process(3);
         Range page = new Range(mm, focus.va() + dice.below(Math.min(focus.len(), maxAccess)), 1);
         Range all = dice.oneIn(4) ? new Range(mm, 0, memory.pages()) : new Range(mm, focus.va(), focus.len());
+        if (calls.size() > 1 && dice.oneIn(5)) {
+            // ABA: the page changes, and returns to the state in which the interrupted call found it.
+            Call earlier = calls.get(calls.size() - 2);
+            add(redraw(dice.of(List.of(CallType.STORE, CallType.STORE, CallType.STG)), page));
+            add(earlier.with(Arg.MM, mm).with(Arg.RACE, 0).with(Arg.KILL, false).with(Arg.DELAY, 0));
+            return this;
+        }
         for (int left = dice.of(1, 2, 3, 4); left > 0 && memory.alive(mm); left--) {
-            CallType type = TYPES[dice.weighted(weights)];
+            CallType type = TYPES[dice.weighted(dice.oneIn(2) ? weights : rivals)];
             add(redraw(type, type.access() || !type.takes(Arg.LEN) || dice.oneIn(3) ? page : all));
         }
         return this;
     }
 
-    /** {@code MADV_PAGEOUT} only sees what is mapped. */
+    /** {@code MADV_PAGEOUT} only sees what is mapped, and passes over what is mapped twice. */
     void evict(Range range) {
         if (memory.alive(range.mm()) && !memory.hugetlb()) {
             if (memory.vma(range.mm(), range.va()).fileBacked()) {
                 add(on(CallType.POPULATE_READ, range));
             }
             add(on(CallType.PAGEOUT, range));
+            if (sharing && range.len() <= MAX_ACCESS && dice.oneIn(2)) {
+                add(on(CallType.RECLAIM, range));
+            }
         }
     }
 
@@ -165,19 +182,25 @@ final class Generator {
 
     private void append(Call call) {
         calls.add(call);
+        sharing =
+                call.type() == CallType.FORK || call.type() == CallType.KSM || sharing && call.type() != CallType.MMAP;
         if (call.type().takes(Arg.VA)) {
             focus = call.type().takes(Arg.TO) && !dice.oneIn(4) ? call.destination() : call.range();
             touched.set(focus.va(), Math.min(focus.end(), focus.va() + maxAccess));
         }
     }
 
-    /** Appends a step. One time in {@code odds} each, it is dropped, gets other arguments, or follows random calls. */
+    /** Appends a step. One time in {@code odds} each, it is dropped, gets other arguments, follows random calls, or finds its pages in another state. */
     void vary(Step step, int odds) {
         Call call = step.first();
         switch (memory.alive(call.mm()) ? dice.below(odds) : 0) {
             case 0 -> {}
             case 1 -> propose(dice.oneIn(3) ? draw(call.type()) : redraw(call.type(), call.range()));
             case 2 -> extend(dice.logarithmic(3)).add(step);
+            case 3 -> {
+                Chain.appendState(this, dice);
+                add(step);
+            }
             default -> add(step);
         }
     }
@@ -236,6 +259,11 @@ final class Generator {
                             .with(Arg.MODE, "wp"));
                     add(call);
                 }
+            }
+            case NUMA_SCAN -> {
+                // A page on the caller's own node is mostly left alone.
+                add(on(CallType.MIGRATE, accessed(focus)).with(Arg.NODE, 1));
+                add(call);
             }
             case FORK -> {
                 add(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
@@ -410,10 +438,13 @@ final class Generator {
                         0,
                         type == CallType.THP ? memory.setup().get(arg) : 0,
                         dice.below(memory.setup().get(arg) + 1));
+            case NODE -> dice.oneIn(4) ? 0 : 1;
             case SMALLER -> memory.setup().get(arg);
             case VIA -> dice.weighted(24, 8, 1);
             case SWAP ->
-                dice.oneIn(4) ? dice.of(0, 1, 2, arg.max()) : memory.setup().get(arg);
+                dice.oneIn(4)
+                        ? dice.of(0, 1, 2, arg.parse("file"))
+                        : memory.setup().get(arg);
             default -> dice.below(arg.max() + 1);
         };
     }

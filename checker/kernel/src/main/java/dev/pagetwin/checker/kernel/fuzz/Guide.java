@@ -1,13 +1,18 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -19,11 +24,16 @@ final class Guide {
     private static final int COMMON = 24;
 
     private static final int SLOW = 200;
-    private static final int MAX_MARKED_CONTEXTS = 200;
+    /** Marks within so many instructions are one site. Sites get equal shares, or hot hunks would crowd out rare ones. */
+    private static final int SITE_INSTRUCTIONS = 64;
+
+    private static final int MAX_PATHS = 120;
+    private static final int MIN_PATHS_PER_SITE = 4;
 
     private final BitSet marks;
     private final BitSet reached;
-    private final Set<Integer> markedContexts = new HashSet<>();
+    private final Map<Integer, Set<List<Integer>>> pathsBySite = new HashMap<>();
+    private final Map<Integer, Integer> hitsByMark = new HashMap<>();
     private final List<Corpus.Entry> entries;
     private final List<Program> imported;
 
@@ -47,7 +57,7 @@ final class Guide {
         int handicap = (int) Math.min(COMMON / 4, Runner.cost(outcome.trace()) / SLOW);
         int passed = failure == null || failure.call() > 0 ? outcome.judged() : 0;
         for (int call = 1; call <= passed; call++) {
-            int[] news = news(outcome.trace(), call);
+            int[] news = news(outcome, call);
             if (news.length > 0) {
                 put(new Corpus.Entry(
                         Slice.through(outcome.program(), call),
@@ -60,26 +70,44 @@ final class Guide {
     }
 
     /** The instructions that a call ran first. A new call path into a patch counts as new code. */
-    private int[] news(Trace trace, int call) {
+    private int[] news(Outcome outcome, int call) {
+        Trace trace = outcome.trace();
         int[] fresh = trace.translated(call)
                 .filter(instruction -> !reached.get(instruction))
                 .toArray();
         IntStream.of(fresh).forEach(reached::set);
         IntStream paths = trace.points(call).stream()
-                .filter(point -> point.marked()
-                        && markedContexts.size() < MAX_MARKED_CONTEXTS
-                        && markedContexts.add(point.context()))
+                .filter(point ->
+                        point.marked() && newPath(point, outcome.program().setup()))
                 .mapToInt(Trace.Point::mark);
         int[] marked =
                 IntStream.concat(paths, IntStream.of(fresh).filter(marks::get)).toArray();
         return marked.length > 0 ? marked : fresh;
     }
 
+    /** The same kernel stack with another folio size or swap device is another path. */
+    private boolean newPath(Trace.Point point, Call setup) {
+        Set<List<Integer>> paths =
+                pathsBySite.computeIfAbsent(point.mark() / SITE_INSTRUCTIONS, any -> new HashSet<>());
+        return paths.size() < Math.max(MIN_PATHS_PER_SITE, MAX_PATHS / pathsBySite.size())
+                && paths.add(
+                        List.of(point.context(), setup.get(Arg.ORDER), setup.get(Arg.HUGETLB), setup.get(Arg.SWAP)));
+    }
+
+    /** Counts the marks that a program ran, and returns whether one of them had seldom run before. */
+    boolean countMarks(Trace trace) {
+        boolean rare = false;
+        for (int mark : marks.stream().filter(trace.coverage()::get).toArray()) {
+            rare |= hitsByMark.merge(mark, 1, Integer::sum) <= MIN_PATHS_PER_SITE;
+        }
+        return rare;
+    }
+
     boolean reachesPatch() {
         return entries.stream().anyMatch(this::aimed);
     }
 
-    private boolean aimed(Corpus.Entry entry) {
+    boolean aimed(Corpus.Entry entry) {
         return marks.get(entry.instructions().get(0));
     }
 
@@ -94,8 +122,14 @@ final class Guide {
 
     /** Removes an entry that can run now. With a patch, three of four are among those that reach it. */
     Corpus.@Nullable Entry take(Dice dice, Predicate<Program> runnable) {
-        List<Corpus.Entry> aimed = entries.stream().filter(this::aimed).toList();
-        List<Corpus.Entry> from = aimed.isEmpty() || dice.oneIn(4) ? entries : aimed;
+        Map<Integer, List<Corpus.Entry>> sites = new TreeMap<>();
+        for (Corpus.Entry entry : entries) {
+            if (aimed(entry) && runnable.test(entry.program())) {
+                sites.computeIfAbsent(entry.instructions().get(0) / SITE_INSTRUCTIONS, any -> new ArrayList<>())
+                        .add(entry);
+            }
+        }
+        List<Corpus.Entry> from = sites.isEmpty() || dice.oneIn(4) ? entries : dice.of(List.copyOf(sites.values()));
         Corpus.Entry best = null;
         for (int i = 0; i < TOURNAMENT && !from.isEmpty(); i++) {
             Corpus.Entry entry = dice.of(from);

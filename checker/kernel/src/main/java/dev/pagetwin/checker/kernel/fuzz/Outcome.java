@@ -27,7 +27,8 @@ public record Outcome(
         @Nullable Failure failure,
         @Nullable String abandoned) {
     private static final int SIGKILL = 9;
-    private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -12L /* ENOMEM */, -14L /* EFAULT */);
+    private static final long ENOMEM = 12;
+    private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -ENOMEM, -14L /* EFAULT */);
 
     /** Judges observations and page tables. */
     static Outcome judge(Program program, Trace trace, int pageSize) {
@@ -63,9 +64,13 @@ public record Outcome(
             try {
                 oracle = oracle.after(step, seen);
             } catch (Violation violation) {
-                return shortage(program, violation.mismatch())
-                        ? new Outcome(program, trace, judged, null, "a call failed for good after an injected failure")
-                        : new Outcome(program, trace, judged, Failure.of(violation, first + violation.call()), null);
+                String shortage = shortage(program, step.calls().get(violation.call()), violation.mismatch());
+                return new Outcome(
+                        program,
+                        trace,
+                        judged,
+                        shortage == null ? Failure.of(violation, first + violation.call()) : null,
+                        shortage);
             }
             long[] descriptors = checksPageTables(program) ? trace.pageTables(first) : null;
             Failure failure = descriptors == null
@@ -85,10 +90,18 @@ public record Outcome(
         return !program.setup().has(Arg.CPUS) && !program.setup().has(Arg.UNCHECKED);
     }
 
-    private static boolean shortage(Program program, Violation.Mismatch mismatch) {
-        return mismatch.kind() == Violation.Kind.WRONG_RESULT
-                && SHORTAGES.contains(mismatch.found())
-                && (program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS));
+    /** Why a call was entitled to fail, or null. */
+    private static @Nullable String shortage(Program program, Call call, Violation.Mismatch mismatch) {
+        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
+            return null;
+        }
+        // Released kernels leak reservations, which the gauges report.
+        if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == -ENOMEM) {
+            return "the hugetlb pool ran out";
+        }
+        return program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)
+                ? "a call failed for good after an injected failure"
+                : null;
     }
 
     private static Outcome unfinished(Program program, Trace trace, int judged) {

@@ -70,7 +70,7 @@ final class Programs {
                         .finish(),
                 0,
                 races);
-        credit += (cost - before) / (guide.urgent() ? 1 : 2);
+        credit += (cost - before) * (guide.reachesPatch() ? 4 : guide.urgent() ? 2 : 1) / 2;
     }
 
     private boolean useCorpus() {
@@ -98,6 +98,10 @@ final class Programs {
         Outcome outcome = tester.test(avoidingBugs(program), profile);
         cost += Runner.cost(outcome.trace());
         guide.learn(outcome);
+        // Only a profile tells which call reached the patch.
+        if (guide.countMarks(outcome.trace()) && !profile && outcome.failure() == null) {
+            test(outcome.program(), true);
+        }
         return outcome;
     }
 
@@ -129,7 +133,7 @@ final class Programs {
         long end = cost + COST_PER_VISIT;
         boolean passed = entry.trimmed() || failEachAllocation(program, end);
         do {
-            passed = passed && vary(program);
+            passed = passed && vary(program, cpus > 1 || dice.oneIn(guide.aimed(entry) ? 2 : 4));
         } while (passed && cost < end);
         int attention = (passed ? 2 : 20) + (int) ((cost - before) / COST_PER_VISIT);
         guide.put(new Corpus.Entry(program, entry.instructions(), entry.attention() + attention, true));
@@ -187,10 +191,10 @@ final class Programs {
     }
 
     /** Comes to the last step in nearly the same way, goes on at random, and does that again from where it is. */
-    private boolean vary(Program parent) {
-        boolean races = cpus > 1 || dice.oneIn(4);
-        Generator generator =
-                new Generator(kernel, dice, new Program(setups.vary(parent.setup()), parent.calls()), races);
+    private boolean vary(Program parent, boolean races) {
+        // The specification leaves many races undefined, but none may crash the kernel.
+        Call setup = races && dice.oneIn(5) ? parent.setup().with(Arg.UNCHECKED, true) : setups.vary(parent.setup());
+        Generator generator = new Generator(kernel, dice, new Program(setup, parent.calls()), races);
         List<Step> steps = parent.steps();
         for (int i = 0; i < steps.size(); i++) {
             generator.vary(steps.get(i), (races ? 20 : 6) + 3 * (steps.size() - i));

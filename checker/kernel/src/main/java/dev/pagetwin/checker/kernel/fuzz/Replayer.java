@@ -87,7 +87,10 @@ public final class Replayer {
     /** A program that leaves data and tags in the page frames and swap slots that the next one is likely to get. */
     public static Program scribble(Call setup, boolean mte) {
         int pages = setup.has(Arg.HUGETLB) ? setup.get(Arg.PAGES) : Math.max(48, 1 << setup.get(Arg.ORDER));
-        Call roomy = setup.with(Arg.PAGES, pages).with(Arg.BELOW, 0).with(Arg.LIMIT, 0);
+        Call roomy = setup.with(Arg.PAGES, pages)
+                .with(Arg.BELOW, 0)
+                .with(Arg.LOW, false)
+                .with(Arg.LIMIT, 0);
 
         Stream<Call> calls = Stream.of(
                 Call.of(CallType.MMAP).with(Arg.MTE, mte),

@@ -95,9 +95,10 @@ final class Schedules {
         return new Program(profile.program().setup(), calls).defined();
     }
 
-    /** The others read a counter or change a setting for the executor. */
+    /** The others read a counter, change a setting for the executor, or allocate in a driver. */
     static boolean mayFail(Call call) {
-        return !Set.of(CallType.VMLCK, CallType.MUNMAP_ALL, CallType.TUNE).contains(call.type());
+        return !Set.of(CallType.VMLCK, CallType.MUNMAP_ALL, CallType.TUNE, CallType.NUMA_SCAN, CallType.FILE_UDMABUF)
+                .contains(call.type());
     }
 
     private static int duration(Outcome profile, int index) {

@@ -25,6 +25,8 @@ public final class Session implements Programs.Tester {
     private static final int FREE_BUGS = 2;
     private static final long FIRST_SLACK = 8;
     private static final long MAX_SLACK = 128;
+    /** A gauge that starts without slack gets some after so many alarms. */
+    private static final long EXACT_ALARMS = 3;
     /** A known leak that keeps coming costs too much to trace each time. */
     private static final int HITS_BEFORE_MUTING = 2;
 
@@ -198,7 +200,10 @@ public final class Session implements Programs.Tester {
             statistics.add(before, usage);
             if (!grown.isEmpty()) {
                 grown.forEach(gauge -> statistics.add("alarms of " + gauge, 1));
-                grown.forEach(gauge -> slack.computeIfPresent(gauge, (any, old) -> Math.min(4 * old, MAX_SLACK)));
+                grown.forEach(gauge -> slack.computeIfPresent(
+                        gauge,
+                        (any, old) ->
+                                Math.min(4 * old + statistics.get("alarms of " + gauge) / EXACT_ALARMS, MAX_SLACK)));
                 raiseLimits();
                 bisect(programs, grown);
                 raiseLimits();
@@ -214,12 +219,17 @@ public final class Session implements Programs.Tester {
         usage.gauges()
                 .forEach((gauge, value) -> limits.merge(
                         gauge,
-                        value + slack.computeIfAbsent(gauge, any -> gauge.startsWith("kmalloc") ? FIRST_SLACK : 0),
+                        value
+                                + slack.computeIfAbsent(
+                                        gauge, any -> gauge.matches("(kmalloc|mm_struct).*") ? FIRST_SLACK : 0),
                         Math::max));
     }
 
     private void bisect(List<Program> programs, Set<String> gauges) {
-        List<Program> left = programs;
+        boolean hugetlb = gauges.stream().allMatch(gauge -> gauge.contains("hugetlb"));
+        List<Program> left = programs.stream()
+                .filter(program -> !hugetlb || program.uses(Arg.HUGETLB))
+                .toList();
         while (left.size() > 1) {
             List<Program> half = left.subList(0, left.size() / 2);
             Usage before = usage;
@@ -230,7 +240,7 @@ public final class Session implements Programs.Tester {
                     ? left.subList(half.size(), left.size())
                     : half;
         }
-        failed(runner.runCheckingLeaks(left.get(0)));
+        left.forEach(program -> failed(runner.runCheckingLeaks(program)));
     }
 
     /** The kernel crashed in deferred work, after the program that caused it had ended. */

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.fuzz;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Settings;
 import java.util.List;
 
 /** Draws the settings of programs. */
@@ -32,13 +33,25 @@ final class Setups {
         if (dice.oneIn(setup.has(Arg.HUGETLB) ? 2 : 6)) {
             setup = unchecked(setup);
         }
+        setup = offer(setup, Arg.FILE, dice.weighted(13, 1, setup.get(Arg.ORDER) == kernel.pmdOrder() ? 8 : 0));
+
+        setup = offer(setup, Arg.TAGGED, dice.oneIn(3) ? 1 : 0);
+        setup = offer(setup, Arg.LOW, dice.oneIn(6) ? 1 : 0);
+        setup = offer(setup, Arg.ORIGIN, dice.oneIn(5) ? origin() : 0);
         if (setup.has(Arg.HUGETLB)) {
             return setup;
         }
-        setup = offer(setup, Arg.FILE, dice.oneIn(14) ? 1 : 0);
+        setup = offer(setup, Arg.SEALED, dice.oneIn(5) ? 1 : 0);
         setup = offer(setup, Arg.IO_ERRORS, dice.oneIn(8) ? 1 : 0);
-        boolean limited = dice.oneIn(12) && !setup.is(Arg.SWAP, "tiny") && pages <= 256;
+        boolean limited =
+                dice.oneIn(12) && !setup.is(Arg.SWAP, "tiny") && !setup.is(Arg.SWAP, "one-slot") && pages <= 256;
         return offer(setup, Arg.LIMIT, limited ? 8 + pages / 2 + dice.below(pages) : 0);
+    }
+
+    /** Where a byte offset or a page index outgrows 32 bits, or where the page cache is deepest. */
+    private int origin() {
+        int pageShift = Integer.numberOfTrailingZeros(kernel.pageSize());
+        return dice.of(31, 32, 31 + pageShift, 32 + pageShift, Arg.ORIGIN.max());
     }
 
     private Call unchecked(Call setup) {
@@ -49,6 +62,11 @@ final class Setups {
 
     /** Mostly the same setup. Code that an unchecked program found is worth more in a checked one. */
     Call vary(Call setup) {
+        Call changed = changed(setup);
+        return Settings.consistent(changed) ? changed : setup;
+    }
+
+    private Call changed(Call setup) {
         boolean checked = !setup.has(Arg.UNCHECKED);
         return switch (dice.below(16)) {
             case 0 -> offer(setup, Arg.ZSWAP, dice.below(2));
@@ -60,13 +78,15 @@ final class Setups {
                 checked
                         ? setup
                         : setup.with(Arg.UNCHECKED, false).with(Arg.HANDLER, 0).with(Arg.POOL, 0);
+            case 11 -> setup.has(Arg.LIMIT) ? setup : offer(setup, Arg.SWAP, dice.below(Arg.SWAP.max() + 1));
+            case 10 -> offer(setup, Arg.ORIGIN, origin());
             default -> setup;
         };
     }
 
     /** Settings that are slow to change last for several programs. Swap devices take turns, so a short run has them all. */
     private Call system(int turn) {
-        List<String> devices = List.of("zram", "loop", "brd", "tiny", "file", "zram", "loop", "zram");
+        List<String> devices = List.of("zram", "loop", "brd", "tiny", "file", "one-slot", "loop", "zram");
         Call setup =
                 Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice()).with(Arg.READAHEAD, dice.of(0, 0, 1, 2));
         setup = offer(setup, Arg.SWAP, Arg.SWAP.parse(devices.get(turn % devices.size())));
@@ -92,6 +112,6 @@ final class Setups {
 
     private Call offer(Call setup, Arg arg, int value) {
         Call changed = setup.with(arg, value);
-        return kernel.lacks(changed, changed) == null ? changed : setup;
+        return Settings.consistent(changed) && kernel.lacks(changed, changed) == null ? changed : setup;
     }
 }

@@ -266,7 +266,7 @@ public final class Shrinker {
         calls.add(call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE))));
         calls.add(
                 switch (call.type()) {
-                    case FILE_SPLICE -> call.as(CallType.FILE_READ);
+                    case FILE_SPLICE, FILE_UDMABUF -> call.as(CallType.FILE_READ);
                     case VM_READ, MEM_READ, PTRACE_PEEK -> call.as(CallType.READ);
                     case VM_WRITE, MEM_WRITE, DMA, POPULATE_WRITE -> call.as(CallType.STORE);
                     case PTRACE_POKE -> call.as(CallType.STG);

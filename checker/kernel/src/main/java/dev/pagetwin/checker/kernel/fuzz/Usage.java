@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
 record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
     static Usage read(UnaryOperator<String> file, int pageSize) {
         Map<String, String> texts = new HashMap<>();
-        UnaryOperator<String> once = path -> texts.computeIfAbsent(path, any -> "\n" + file.apply(path));
+        UnaryOperator<String> once = path ->
+                texts.computeIfAbsent(path, any -> " " + file.apply(path).replace('\n', ' '));
         Map<String, Long> gauges = new LinkedHashMap<>();
         boolean slabs = !file.apply(Gauge.SLAB_DEBUGGING).startsWith("0");
         for (Gauge gauge : Gauge.all(pageSize)) {
@@ -44,7 +45,7 @@ record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
 
     /** A counter that went below 0 is printed as a huge number, and wraps back here. */
     private static long number(String text, String key) {
-        int at = text.indexOf("\n" + key);
+        int at = text.indexOf(" " + key);
         return at < 0
                 ? 0
                 : text.substring(at + 1 + key.length())

@@ -6,6 +6,7 @@ import dev.pagetwin.spec.syscall.CallType;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** How often each type of call is drawn. Slow calls are rare. */
 final class Weights {
@@ -21,6 +22,7 @@ final class Weights {
             CallType.SWAPOFF,
             CallType.ZSWAP,
             CallType.TUNE,
+            CallType.NUMA_SCAN,
             CallType.UFFD_MOVE);
 
     /** Calls that work on the same state. A program stresses one family. */
@@ -52,7 +54,7 @@ final class Weights {
                 case STORE -> 130;
                 case STG -> unchecked || huge ? 30 : 100;
                 case LOAD, LDG -> singleAccesses ? 100 : 40;
-                case PAGEOUT -> huge ? 20 : 60;
+                case PAGEOUT -> huge ? 20 : 40;
                 case MREMAP -> 70;
                 case MPROTECT -> 40;
                 case MMAP, MLOCK, HOLD -> 20;
@@ -62,6 +64,7 @@ final class Weights {
                 case TRUNCATE, FALLOCATE, UFFD_CONTINUE -> files ? 24 : 0;
                 case FILE_SYNC -> setup.has(Arg.FILE) ? 30 : 0;
                 case FILE_SPLICE -> files ? 6 : 0;
+                case FILE_UDMABUF -> files && setup.has(Arg.SEALED) ? 60 : 0;
                 case MUNMAP_ALL -> 0;
                 case UFFD_POISON, UFFD_CLOSE -> unchecked ? 10 : 0;
                 case FILE_RESIZE, FILE_SEAL, REMAP_FILE_PAGES -> unchecked && files ? 6 : 0;
@@ -72,7 +75,7 @@ final class Weights {
                 case COLLAPSE -> huge ? 80 : 0;
                 case KHUGEPAGED -> huge ? 10 : 0;
                 case KSM -> fewValues && !huge ? 60 : 1;
-                case SWAPOFF, PTRACE_PEEK, PTRACE_POKE, VMLCK, UNMERGEABLE, UNPIN -> 5;
+                case SWAPOFF, PTRACE_PEEK, PTRACE_POKE, VMLCK, UNMERGEABLE, UNPIN, RELEASE -> 5;
                 case DONTFORK, DOFORK, WIPEONFORK, KEEPONFORK -> 4;
                 case SOFT_OFFLINE, SHRINK_SLAB, FORK_IDLE -> setup.has(Arg.POOL) ? 6 : 2;
                 case COMPACT -> dice.oneIn(8) ? 1 : 0;
@@ -91,6 +94,20 @@ final class Weights {
         follow(weights, CallType.DMA, CallType.PIN, 3);
         follow(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
         return weights;
+    }
+
+    /** The calls that contend with an interrupted call for its page or page table, or put a new one there. */
+    static int[] rivals(Call setup, int pmdOrder, boolean files) {
+        return Stream.of(CallType.values())
+                .mapToInt(type -> switch (type) {
+                    case STORE -> 3;
+                    case MUNMAP, DONTNEED, MREMAP, MIGRATE, LOAD, STG -> 1;
+                    case PAGEOUT -> setup.has(Arg.HUGETLB) ? 0 : 2;
+                    case PUNCH, TRUNCATE, FILE_READ -> files ? 1 : 0;
+                    case COLLAPSE -> setup.get(Arg.ORDER) == pmdOrder ? 3 : 0;
+                    default -> 0;
+                })
+                .toArray();
     }
 
     private static void follow(int[] weights, CallType leader, CallType follower, int divisor) {

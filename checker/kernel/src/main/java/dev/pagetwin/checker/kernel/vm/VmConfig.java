@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 public record VmConfig(
         Path qemu, Path plugin, Path image, Path initramfs, int megabytes, int cpus, String parameters, BitSet marks) {
-    /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. */
+    /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
                             .map(size -> "kmalloc-" + size),
@@ -69,7 +69,7 @@ public record VmConfig(
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
-        String slabs = parameters.contains("slub_debug=") ? "" : " slub_debug=Z," + String.join(",", COUNTED_SLABS);
+        String slabs = parameters.contains("slub_debug=") ? "" : " slub_debug=ZP," + String.join(",", COUNTED_SLABS);
         command.addAll(List.of("-append", COMMAND_LINE + slabs + memory + " " + parameters));
         return command;
     }

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.vm.Traces;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class GuideTest {
@@ -55,6 +56,31 @@ class GuideTest {
             guide.put(entry.attended(1));
         }
         assertThat(aimed).isBetween(60, 90);
+    }
+
+    @Test
+    void aHunkWithOneProgramGetsAsMuchWorkAsOneWithMany() {
+        marks.set(0, 30);
+        marks.set(1000);
+        for (int i = 0; i < 30; i++) {
+            run(1, i, i, 1000);
+        }
+        int rare = 0;
+        for (int i = 0; i < 100; i++) {
+            Corpus.Entry entry = guide.take(dice, any -> true);
+            rare += entry.instructions().contains(1000) ? 1 : 0;
+            guide.put(entry.attended(1));
+        }
+        assertThat(rare).isBetween(25, 55);
+    }
+
+    @Test
+    void onlyTheFirstProgramsThatRunAMarkAreWorthAProfile() {
+        marks.set(10);
+        assertThat(guide.countMarks(Traces.ran(20))).isFalse();
+        assertThat(Stream.generate(() -> guide.countMarks(Traces.ran(10))).limit(9))
+                .startsWith(true)
+                .endsWith(false);
     }
 
     @Test

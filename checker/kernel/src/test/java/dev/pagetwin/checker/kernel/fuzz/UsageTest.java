@@ -18,6 +18,9 @@ class UsageTest {
     @CsvSource(textBlock = """
             /proc/meminfo, SwapTotal:   64 kB;SwapFree:   56 kB, swap slots, 8
             /proc/meminfo, Zswapped:   4 kB, zswap entries, 4
+            /sys/devices/system/node/node1/vmstat, nr_shmem 2, pages in the counters of nodes, 2
+            /cgroup/programs/hugetlb.64KB.numa_stat, total=0 N0=8 N1=0, bytes of hugetlb charged to node 0, 8
+            /cgroup/programs/hugetlb.64KB.current, 8, bytes of hugetlb charged to the cgroup, 8
             /proc/vmstat, nr_mapped 2, mapped file pages, 2
             /proc/vmstat, nr_shmem_hugepages 1, THPs, 1
             /cgroup/programs/memory.swap.current, 4096, bytes of swap charged to the cgroup, 4096
