@@ -20,10 +20,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
       <!-- Runs the kernel's C: dev.pagetwin.checker.wasm. -->
       <groupId>run.endive</groupId>
       <artifactId>compiler</artifactId>

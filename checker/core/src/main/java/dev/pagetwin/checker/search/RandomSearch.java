@@ -19,8 +19,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * consecutive seeds until one diverges or the limit is reached.
  */
 public final class RandomSearch {
-    /** Maximum number of operations that a run skips because the design does not support them. */
-    private static final int MOST_PASSED = 1000;
 
     private final Preset preset;
     private final Generator generator;
@@ -56,7 +54,7 @@ public final class RandomSearch {
             first = false;
             Found found = oneRun(seed(seed, runs++), limit.steps() - (coverage.steps() - begun));
             progress.at(preset.name(), coverage.steps() - begun, limit.steps());
-            if (found != null && design.owns(preset.bounds(), found.ops()) && wanted.test(found)) {
+            if (found != null && wanted.test(found)) {
                 return found;
             }
         }
@@ -118,16 +116,11 @@ public final class RandomSearch {
         Twin twin = new Twin(window, design, compare, coverage, CompareInterval.TOUCHED);
         Generator.Walk walk = generator.walk(seed);
         List<Op> ops = new ArrayList<>();
-        int passed = 0;
+
         try {
             while (ops.size() < Math.min(walk.length(), most)) {
                 Op op = walk.next(twin.machine());
-                if (twin.cannot(op) != null) {
-                    if (++passed > MOST_PASSED) {
-                        break;
-                    }
-                    continue;
-                }
+
                 ops.add(op);
                 Divergence divergence = twin.step(op);
                 if (divergence != null) {

@@ -3,8 +3,6 @@ package dev.pagetwin.checker.twin;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
-import dev.pagetwin.spec.op.Op;
-import java.util.List;
 
 /** A memory tag management scheme under test: a factory for model kernels that implement it. */
 public interface Design {
@@ -33,11 +31,6 @@ public interface Design {
         return false;
     }
 
-    /** Whether a failing run is caused by this design, rather than inherited from the design that it modifies. */
-    default boolean owns(Bounds bounds, List<Op> ops) {
-        return true;
-    }
-
     /** Boots a model kernel with this size and swap configuration. */
     default Kernel boot(Bounds bounds) {
         return boot(Window.whole(bounds));
@@ -45,9 +38,4 @@ public interface Design {
 
     /** Boots a model kernel with the window's size and swap configuration. */
     Kernel boot(Window window);
-
-    /** Boots a model kernel and wraps it for comparison with the specification. */
-    default Counterpart counterpart(Window window, CompareInterval pace, Ablation off) {
-        return new StepChecker(window.enter(this), window, pace, off);
-    }
 }

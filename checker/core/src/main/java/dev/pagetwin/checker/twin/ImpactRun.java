@@ -27,11 +27,11 @@ public final class ImpactRun {
 
     private static final String AGAIN = "failed EAGAIN";
 
-    private final Counterpart other;
+    private final StepChecker other;
     private Machine machine;
     private @Nullable Harm harm;
 
-    private ImpactRun(Counterpart other, Machine machine, @Nullable Harm harm) {
+    private ImpactRun(StepChecker other, Machine machine, @Nullable Harm harm) {
         this.other = other;
         this.machine = machine;
         this.harm = harm;
@@ -65,14 +65,14 @@ public final class ImpactRun {
 
     private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {
         return entered(
-                twin.counterpart(),
+                twin.checker(),
                 op,
                 before,
                 new Outcome(twin.result(), twin.machine()),
                 answer(divergence, twin.result().text()));
     }
 
-    private static @Nullable ImpactRun entered(Counterpart other, Op op, Machine before, Outcome spec, String answer) {
+    private static @Nullable ImpactRun entered(StepChecker other, Op op, Machine before, Outcome spec, String answer) {
         boolean asked = Ops.kindOf(op).actor() != Actor.KERNEL;
         if (asked
                 && spec.result() instanceof Result.Value
@@ -113,7 +113,7 @@ public final class ImpactRun {
         }
         String due = twin.result().text();
         String answer = answer(divergence, due);
-        Counterpart other = twin.counterpart();
+        StepChecker other = twin.checker();
         try {
             Machine now = other.implMachine(twin.machine());
             // Retrying from an earlier state is a livelock.
@@ -192,7 +192,7 @@ public final class ImpactRun {
         try {
             Outcome spec = op.apply(machine);
             Result answer = other.alone(op, machine);
-            ImpactRun next = answer == null ? null : entered(other, op, machine, spec, answer.text());
+            ImpactRun next = entered(other, op, machine, spec, answer.text());
             if (next != null) {
                 machine = next.machine;
                 harm = next.harm;

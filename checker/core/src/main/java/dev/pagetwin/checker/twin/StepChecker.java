@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks a model kernel against the specification step by step: results, states, invariants and hardware event
  * monitors, then internal consistency. The caller supplies the specification's state.
  */
-public final class StepChecker implements Counterpart {
+public final class StepChecker {
     private final Kernel kernel;
     private final Window window;
     private final Abstraction abstraction;
@@ -43,7 +43,7 @@ public final class StepChecker implements Counterpart {
         this(kernel, window, CompareInterval.WHOLE);
     }
 
-    @Override
+    /** Runs background load without recording its events. */
     public void aside(Runnable background) {
         kernel.setListener(null);
         kernel.setTouched(null);
@@ -136,32 +136,32 @@ public final class StepChecker implements Counterpart {
         };
     }
 
-    @Override
+    /** The implementation's current state, with the record of user-space stores copied from {@code spec}. */
     public Machine implMachine(Machine spec) {
         return abstraction.machine(spec);
     }
 
-    @Override
+    /** The specification's state, updated with choices left to the implementation (contpte dirty bits). */
     public Machine adopted(Machine spec) {
         return abstraction.adopted(spec);
     }
 
-    @Override
+    /** The implementation's current reference counts and leaked saved tags. */
     public Ledger implLedger(Machine spec) {
         return abstraction.ledger(spec);
     }
 
-    @Override
+    /** Implementation state that the specification does not model. */
     public HiddenState residue() {
         return abstraction.residue();
     }
 
-    @Override
+    /** The raw PTEs, keyed by mm and virtual page. */
     public Map<String, Long> words(Machine spec) {
         return abstraction.words(spec);
     }
 
-    @Override
+    /** Runs a step without comparison. Returns its result. */
     public Result alone(Op op, Machine before) {
         events.clear();
         Result answer = Abstraction.result(new Binding(op).ask(kernel, window));
@@ -169,19 +169,26 @@ public final class StepChecker implements Counterpart {
         return answer;
     }
 
-    @Override
+    /** The last step's hardware events (PTE writes, TLB flushes, tag writes). */
     public List<HardwareEvent> events() {
         return List.copyOf(events);
     }
 
-    @Override
+    /** The invariant checker and its coverage counts. */
     public Oracle oracle() {
         return oracle;
     }
 
     // ---- full check of one step
 
-    @Override
+    /**
+     * Runs on the implementation the step that the specification just took, and compares the two.
+     *
+     * @param before the specification's state before the step
+     * @param spec the specification's result and new state
+     * @param step the step number, from 1
+     * @return the first divergence, or null
+     */
     public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
         events.clear();
         boolean states = compare == Compare.STATE && (increment == null || pace.isStates(step));
@@ -261,7 +268,13 @@ public final class StepChecker implements Counterpart {
         return after;
     }
 
-    @Override
+    /**
+     * Runs one full comparison. The state must be unchanged since the last step.
+     *
+     * @param step the number of steps so far
+     * @param inside whether to also scan the implementation's internal state
+     * @return the first divergence, or null
+     */
     public @Nullable Divergence whole(Machine spec, long step, boolean inside) {
         abstraction.setNarrow(!inside);
         try {

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Twin {
     private final Compare compare;
     private final Observer observer;
-    private final Counterpart other;
+    private final StepChecker other;
     private Machine machine;
     private Result result = Result.OK;
     private long steps;
@@ -38,7 +38,7 @@ public final class Twin {
 
     /** Boots both, and compares fully only at the given interval. */
     public Twin(Window window, Design design, Compare compare, Observer observer, CompareInterval pace) {
-        this(window, design.counterpart(window, pace, Ablation.NOTHING), compare, observer);
+        this(window, new StepChecker(window.enter(design), window, pace, Ablation.NOTHING), compare, observer);
     }
 
     /** Uses a kernel already booted by {@link Window#enter}. */
@@ -46,7 +46,7 @@ public final class Twin {
         this(window, new StepChecker(kernel, window, pace), compare, observer);
     }
 
-    private Twin(Window window, Counterpart other, Compare compare, Observer observer) {
+    private Twin(Window window, StepChecker other, Compare compare, Observer observer) {
         this.compare = compare;
         this.observer = observer;
         this.machine = Machine.boot(window.bounds());
@@ -56,7 +56,11 @@ public final class Twin {
     /** Boots specification and implementation with some oracle checks disabled. */
     public static Twin without(Ablation off, Bounds bounds, Design design) {
         Window window = Window.whole(bounds);
-        return new Twin(window, design.counterpart(window, CompareInterval.WHOLE, off), Compare.STATE, Observer.NONE);
+        return new Twin(
+                window,
+                new StepChecker(window.enter(design), window, CompareInterval.WHOLE, off),
+                Compare.STATE,
+                Observer.NONE);
     }
 
     /** Runs the operations until the first divergence. */
@@ -93,7 +97,7 @@ public final class Twin {
     }
 
     /** The implementation under test. */
-    Counterpart counterpart() {
+    StepChecker checker() {
         return other;
     }
 
@@ -144,17 +148,6 @@ public final class Twin {
     public @Nullable Divergence aside(Runnable background) {
         other.aside(background);
         return other.whole(machine, steps, false);
-    }
-
-    /** A short reason why the implementation cannot run this operation now; null if it can. */
-    public @Nullable String cannot(Op op) {
-        return other.cannot(op, machine);
-    }
-
-    /** Ends the run with an operation that the specification rejects. Returns the resulting divergence, or null. */
-    public @Nullable Divergence asked(Op op) {
-        diverged = true;
-        return other.asked(op, machine, steps + 1);
     }
 
     /** Runs one step on specification and implementation. Returns the divergence, which ends the run, or null. */

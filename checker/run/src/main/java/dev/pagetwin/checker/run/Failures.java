@@ -36,17 +36,12 @@ public final class Failures {
     }
 
     /** A replayed file that the target failed. */
-    static TestResult replayed(CexFile file, Divergence divergence, String note) {
+    static TestResult replayed(CexFile file, Divergence divergence) {
         Divergence clean = Texts.clean(divergence);
         return TestResult.of(file.name(), Verdict.FAIL, clean.words())
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
-                .withDetail(clean.tree().indent(4) + note.indent(4))
+                .withDetail(clean.tree().indent(4))
                 .withLocation(Locations.of(divergence, file.name()));
-    }
-
-    /** The advice to report a possible security bug in private, or an empty string. */
-    static String advice(Divergence divergence) {
-        return divergence.showsWhatIsNotTheirs() ? Divergence.TELL_FIRST : "";
     }
 
     /** Writes a new counterexample. If that fails, its text goes into the result instead. */

@@ -101,7 +101,7 @@ final class Replays {
                             + Objects.requireNonNullElse(Thrown.place(e), e.toString()));
         }
         Divergence divergence = result.divergence();
-        return divergence == null ? passOrSkip(file, result.skipped()) : Failures.replayed(file, divergence, "");
+        return divergence == null ? passOrSkip(file, result.skipped()) : Failures.replayed(file, divergence);
     }
 
     static TestResult passOrSkip(CexFile file, @Nullable String skipped) {

@@ -95,23 +95,6 @@ public final class Sandbox {
         return instance.memory();
     }
 
-    /** The C stack pointer. The stack grows down. */
-    public long stack() {
-        return stackPointer == null ? 0 : stackPointer.getValue();
-    }
-
-    /** Sets the stack pointer for subsequent calls. */
-    public void setStack(long top) {
-        if (stackPointer != null) {
-            stackPointer.setValue(top);
-        }
-    }
-
-    /** Resets the stack pointer to its initial value. */
-    public void resetStack() {
-        setStack(stack);
-    }
-
     /** The address of an exported C variable or linker symbol, such as {@code __data_end}. */
     public int address(String name) {
         return (int) instance.exports().global(name).getValue();

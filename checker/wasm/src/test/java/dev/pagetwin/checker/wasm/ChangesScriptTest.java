@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux;
+package dev.pagetwin.checker.wasm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
