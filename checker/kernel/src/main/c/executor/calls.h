@@ -238,11 +238,11 @@ static long do_reclaim(u64 size)
 static long do_ksm(u64 address, u64 size)
 {
 	long result = sys(madvise, address, size, MADV_MERGEABLE);
+	long started = echo(KSM "run", "1");
 
-	echo(KSM "run", "1");
 	sleep(0, 60 * MILLISECOND);
 	echo(KSM "run", "0");
-	return result;
+	return result ?: started;
 }
 
 /* Writing its interval wakes it. */
@@ -286,12 +286,12 @@ static long do_release(struct resources *own)
 	return 0;
 }
 
-static long do_hold(struct resources *own, u64 address)
+static long do_hold(struct resources *own, u64 address, u64 size)
 {
-	struct iovec byte = { address, 1 };
+	struct iovec pages = { address, size };
 
 	do_release(own);
-	return sys(pipe2, own->pipe) ?: status(sys(vmsplice, own->pipe[1], &byte, 1));
+	return sys(pipe2, own->pipe) ?: status(sys(vmsplice, own->pipe[1], &pages, 1));
 }
 
 /* A registered buffer of io_uring is the long-term pin that every distribution kernel offers. */
@@ -546,7 +546,7 @@ static long make_call(struct thread *self)
 	case CALL_UNPIN:
 		return do_unpin(own);
 	case CALL_HOLD:
-		return do_hold(own, pointer);
+		return do_hold(own, pointer, size);
 	case CALL_RELEASE:
 		return do_release(own);
 	case CALL_PUNCH:

@@ -158,9 +158,9 @@ public enum CallType {
     SPLIT("split", Rule.SPLIT, VA, ORDER),
     MIGRATE("migrate", Rule.INVISIBLE, VA, LEN, NODE, VIA),
     INSPECT("inspect", Rule.INVISIBLE, VA, LEN, WALK),
-    /** Takes a reference to a page with vmsplice, and drops the one that was taken before. */
-    HOLD("hold", Rule.INVISIBLE, VA),
-    /** Drops that reference. */
+    /** Takes references to as many pages as a pipe holds, with vmsplice, and drops those that were taken before. */
+    HOLD("hold", Rule.INVISIBLE, VA, LEN),
+    /** Drops those references. */
     RELEASE("release", Rule.INVISIBLE),
     FALLOCATE("fallocate", Rule.INVISIBLE, OFF, LEN),
     /** {@code fsync}, then {@code POSIX_FADV_DONTNEED}. */

@@ -5,12 +5,15 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
 import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +36,18 @@ final class Chain {
             CallType.UFFD_ZERO,
             CallType.GUARD_INSTALL);
 
+    /** Each reaches a page by a path of its own, which has work to do only if it comes first. */
+    private static final List<CallType> OTHER_ACCESSES = List.of(
+            CallType.VM_READ,
+            CallType.VM_WRITE,
+            CallType.MEM_READ,
+            CallType.MEM_WRITE,
+            CallType.FILE_READ,
+            CallType.FILE_SPLICE,
+            CallType.LDG);
+
+    private static final int STALE = 99;
+
     /** The states that every operation has to allow for. Each is equally likely, however many calls it takes. */
     private enum State {
         SWAPPED_OUT,
@@ -47,7 +62,8 @@ final class Chain {
         PROTECTED,
         MLOCKED,
         PARTLY_MAPPED,
-        MISALIGNED
+        MISALIGNED,
+        COLLAPSED
     }
 
     private final Generator program;
@@ -71,12 +87,10 @@ final class Chain {
                 folio * (folio == 1 ? dice.of(1, 2, 2, 3, 4, 8) : dice.of(1, 1, 2, 2)));
         Chain chain = new Chain(
                 program, dice, new Range(program.process(4), dice.below(1 + (all - len) / folio) * folio, len));
-        chain.map();
+        chain.map(UnaryOperator.identity());
         chain.fillWholeOrSplit();
         do {
-            for (int left = dice.of(0, 1, 1, 1, 2, 2, 3); left > 0; left--) {
-                chain.enterState();
-            }
+            chain.enterStates(dice.of(0, 1, 1, 1, 2, 2, 3));
             for (int left = 1 + dice.below(dice.of(2, 4, 6)); left > 0; left--) {
                 chain.operate(races);
                 if (races && dice.oneIn(2)) {
@@ -87,18 +101,54 @@ final class Chain {
         chain.examine();
     }
 
+    /** Makes the last calls of a program again, on new pages of the same kind but in other states. */
+    static void appendLike(Generator program, Dice dice, Program model, boolean races) {
+        List<Call> calls = model.calls();
+        Call mmap = last(calls, call -> call.type() == CallType.MMAP);
+        Call last = last(calls, call -> call.type().takes(Arg.VA) || call.type().takes(Arg.OFF));
+        int page = last.type().takes(Arg.VA) ? last.va() : last.get(Arg.OFF);
+        int block = Math.max(dice.of(1, 2), 1 << model.setup().get(Arg.ORDER));
+        int end = Math.min(
+                (page + last.len() + block - 1) & -block, program.memory().pages());
+        Chain chain = new Chain(program, dice, new Range(program.process(4), page & -block, end - (page & -block)));
+        chain.map(call -> call.with(Arg.MAP, mmap.get(Arg.MAP))
+                .with(Arg.OFF, mmap.is(Arg.MAP, "shared") || mmap.is(Arg.MAP, "private") ? call.va() : 0)
+                .with(Arg.MTE, mmap.get(Arg.MTE))
+                .with(Arg.DEVICE, mmap.get(Arg.DEVICE)));
+        chain.fillWholeOrSplit();
+        chain.enterStates(dice.of(0, 1, 1, 2));
+        for (Call call : calls.subList(Math.max(0, calls.size() - dice.of(1, 1, 2, 3)), calls.size())) {
+            program.propose(Generator.undisturbed(call).with(Arg.MM, program.process(12)));
+        }
+        if (races) {
+            program.contend();
+        }
+        chain.enterStates(dice.below(2));
+        chain.examine();
+    }
+
+    private static Call last(List<Call> calls, Predicate<Call> wanted) {
+        return calls.stream().filter(wanted).reduce(Call.of(CallType.MMAP), (earlier, later) -> later);
+    }
+
     /** Brings the pages of the last call into a further state. */
     static void appendState(Generator program, Dice dice) {
         new Chain(program, dice, program.focus()).enterState();
     }
 
-    private void map() {
+    private void map(UnaryOperator<Call> kind) {
+        // A page that the kernel forgets to clear shows only if its frame was not zero.
+        if (vma().permits(Vma.Flag.WRITE) && dice.oneIn(4)) {
+            program.add(Generator.on(CallType.STORE, program.accessed(pages))
+                    .with(Arg.GRANULES, Content.GRANULES)
+                    .with(Arg.DATA, STALE));
+        }
         Range everything = new Range(pages.mm(), 0, program.memory().pages());
         // This also frees the page tables.
         if (dice.oneIn(3)) {
             add(CallType.MUNMAP, everything);
         }
-        Call mmap = program.redraw(CallType.MMAP, dice.oneIn(2) ? everything : pages)
+        Call mmap = kind.apply(program.redraw(CallType.MMAP, dice.oneIn(2) ? everything : pages))
                 .with(Arg.PROT, "rw");
         // Neighbours that have had no page fault, and that can later merge with the pages: neither has VM_ACCOUNT.
         boolean neighbours = mmap.len() > pages.len() && dice.oneIn(3);
@@ -149,6 +199,12 @@ final class Chain {
         }
     }
 
+    private void enterStates(int count) {
+        for (int i = 0; i < count; i++) {
+            enterState();
+        }
+    }
+
     /** A page that comes back into a state can meet what it left there. */
     private void enterState() {
         pages = new Range(program.process(12), pages.va(), pages.len());
@@ -173,6 +229,7 @@ final class Chain {
                         && pages.len() > 1
                         && pages.equals(program.accessed(pages));
             case MAPPED_TWICE -> vma().fileBacked();
+            case COLLAPSED -> program.memory().setup().get(Arg.ORDER) == program.pmdOrder();
             case PARTLY_MAPPED, MISALIGNED ->
                 pages.len() > 1 && (hugetlb || program.memory().setup().has(Arg.ORDER));
             case FORKED, REFERENCED, UFFD_WP, PROTECTED -> true;
@@ -200,6 +257,7 @@ final class Chain {
             case MAPPED_TWICE -> mapAgain();
             case REFERENCED -> add(dice.oneIn(3) ? CallType.PIN : CallType.HOLD, page());
             case MERGED -> merge();
+            case COLLAPSED -> add(CallType.COLLAPSE, pages);
             case UFFD_WP ->
                 program.propose(Generator.on(CallType.UFFD_PROTECT, pages).with(Arg.WP, true));
             case PROTECTED ->
@@ -280,6 +338,9 @@ final class Chain {
         }
         if (!vma().has(Vma.Flag.WRITE) && !dice.oneIn(4)) {
             program.add(Generator.on(CallType.MPROTECT, pages));
+        }
+        if (dice.oneIn(checked ? 3 : 1)) {
+            add(program.memory().setup().has(Arg.SEALED) ? CallType.FILE_UDMABUF : dice.of(OTHER_ACCESSES), page());
         }
         if (dice.oneIn(2) || vma().registered()) {
             program.add(program.redraw(CallType.STORE, program.accessed(pages))

@@ -96,6 +96,10 @@ final class Generator {
         return type;
     }
 
+    int pmdOrder() {
+        return kernel.pmdOrder();
+    }
+
     int size() {
         return calls.size();
     }
@@ -126,7 +130,7 @@ final class Generator {
             // ABA: the page changes, and returns to the state in which the interrupted call found it.
             Call earlier = calls.get(calls.size() - 2);
             add(redraw(dice.of(List.of(CallType.STORE, CallType.STORE, CallType.STG)), page));
-            add(earlier.with(Arg.MM, mm).with(Arg.RACE, 0).with(Arg.KILL, false).with(Arg.DELAY, 0));
+            add(undisturbed(earlier).with(Arg.MM, mm));
             return this;
         }
         for (int left = dice.of(1, 2, 3, 4); left > 0 && memory.alive(mm); left--) {
@@ -316,6 +320,10 @@ final class Generator {
             end++;
         }
         return new Range(call.mm(), first, end - first);
+    }
+
+    static Call undisturbed(Call call) {
+        return call.with(Arg.RACE, 0).with(Arg.KILL, false).with(Arg.DELAY, 0);
     }
 
     static Call on(CallType type, Range range) {

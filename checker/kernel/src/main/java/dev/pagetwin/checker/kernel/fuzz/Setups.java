@@ -33,7 +33,10 @@ final class Setups {
         if (dice.oneIn(setup.has(Arg.HUGETLB) ? 2 : 6)) {
             setup = unchecked(setup);
         }
-        setup = offer(setup, Arg.FILE, dice.weighted(13, 1, setup.get(Arg.ORDER) == kernel.pmdOrder() ? 8 : 0));
+        setup = offer(
+                setup,
+                Arg.FILE,
+                dice.weighted(13, 1, setup.has(Arg.UNCHECKED) && setup.get(Arg.ORDER) == kernel.pmdOrder() ? 14 : 0));
 
         setup = offer(setup, Arg.TAGGED, dice.oneIn(3) ? 1 : 0);
         setup = offer(setup, Arg.LOW, dice.oneIn(6) ? 1 : 0);

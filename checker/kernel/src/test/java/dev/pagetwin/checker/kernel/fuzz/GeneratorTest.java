@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumSet;
@@ -34,6 +35,32 @@ class GeneratorTest {
             assertThat(program.defined()).isEqualTo(program);
             assertThat(Program.parse(program.toString())).isEqualTo(program);
         });
+    }
+
+    @Test
+    void theLastCallsOfAnyProgramCanBeTriedOnOtherPages() {
+        Dice dice = new Dice(6);
+        programs(KERNEL, 6, 100).forEach(whole -> {
+            Program model = Slice.through(whole, 1 + dice.below(whole.calls().size()));
+            Generator generator = new Generator(KERNEL, dice, model, true);
+            for (int i = 0; i < 4; i++) {
+                Chain.appendLike(generator, dice, model, true);
+            }
+            Program program = generator.finish();
+            assertThat(program.defined()).isEqualTo(program);
+        });
+    }
+
+    @Test
+    void aRareCallOfTheModelMeetsAStateThatTheModelLacks() {
+        Dice dice = new Dice(7);
+        Program model = Program.parse("setup pages=2; mmap; store; compact");
+        assertThat(IntStream.range(0, 100).mapToObj(i -> {
+                    Generator generator = new Generator(KERNEL, dice, model, false);
+                    Chain.appendLike(generator, dice, model, false);
+                    return generator.finish().calls().stream().map(Call::type).toList();
+                }))
+                .anySatisfy(types -> assertThat(types).containsSequence(CallType.UFFD_PROTECT, CallType.COMPACT));
     }
 
     @Test
