@@ -136,6 +136,8 @@ CASES = {
     'boot': Case(1, 'First failing patch: 1/2', 'mbox', [first('mm/ksm.c', 'ksm_init', 'BUG_ON(PAGE_SIZE);'), REMARK]),
     'lost-feature': Case(1, 'only without the patch.*First failing patch: 2/2', 'mbox', [
         REMARK, edit('mm/ksm.c', 'ksm_init', r'sysfs_create_group\(.*\)', r'jiffies ? 0 : \g<0>')]),
+    'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),
+    'vma-leak': Case(1, 'leaked vm_area_struct', 'diff', [drop('mm/vma.c', '__split_vma', 'vm_area_free')]),
     'series': Case(0, 'ARM64_MTE_PACK.*lines ran', 'directory', series('MTE_PAGE_TAG_STORAGE')),
     'series-bug': Case(1, 'First failing patch: 2/3', 'mbox', series('MTE_PAGE_TAG_STORAGE / 2')),
 }

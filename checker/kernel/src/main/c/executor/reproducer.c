@@ -231,8 +231,8 @@ static long read_gauge(const struct gauge *gauge)
 {
 	long sum = 0;
 
-	for (const struct term *term = gauge->terms; term->sign; term++)
-		sum += term->sign * read_term(term);
+	for (const struct term *term = gauge->terms; term->factor; term++)
+		sum += term->factor * read_term(term);
 	return sum;
 }
 

@@ -26,9 +26,9 @@ struct check {
 struct gauge {
 	const char *name;
 	struct term {
-		int sign;
+		int factor;
 		const char *path, *key;
-	} terms[12];
+	} terms[16];
 };
 
 struct test {

@@ -294,6 +294,8 @@ static void settle(void)
 	sys(swapoff, path);
 	/* kfree_rcu() batches for five seconds. */
 	sleep(0, 6L * SECOND);
+	echo("/sys/kernel/slab/vm_area_struct/shrink", "1");
+	echo("/sys/kernel/slab/maple_node/shrink", "1");
 	echo("/proc/sys/vm/stat_refresh", "1");
 }
 

@@ -226,7 +226,7 @@ final class SwitchesCommand extends KernelBenchmark {
     /** From a fresh boot. Null if the program passes, or only shows a bug of another kind. */
     private static @Nullable Finding replay(Campaign clean, List<Integer> on, Finding finding) {
         try (Runner runner = new Runner(with(clean, on))) {
-            Outcome outcome = Replayer.replay(runner, clean.kernel(), finding.program());
+            Outcome outcome = Replayer.replay(runner, clean.kernel(), finding);
             Failure failure = outcome.failure();
             return failure == null || !on.isEmpty() && !finding.failure().excusedBy(failure)
                     ? null

@@ -319,7 +319,7 @@ final class KernelRun {
     /** Runs a failing program in a boot of its own. */
     private @Nullable Finding reproduce(Runner guest, Finding finding) {
         guest.close();
-        Outcome outcome = Replayer.replay(guest, campaign.kernel(), finding.program());
+        Outcome outcome = Replayer.replay(guest, campaign.kernel(), finding);
         guest.close();
         Failure failure = outcome.failure();
         return failure == null ? null : new Finding(outcome.program(), failure);
@@ -351,7 +351,7 @@ final class KernelRun {
         }
         // The file was confirmed from a fresh boot.
         guest.close();
-        Outcome outcome = Replayer.replay(guest, kernel, cex.finding().program());
+        Outcome outcome = Replayer.replay(guest, kernel, cex.finding());
         Failure failure = outcome.failure();
         String abandoned = outcome.abandoned();
         if (failure != null) {

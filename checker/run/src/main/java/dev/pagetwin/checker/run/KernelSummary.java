@@ -30,6 +30,7 @@ final class KernelSummary {
 
     private static final int WIDTH = 78;
     private static final int SKIPS_SHOWN = 5;
+    private static final int KNOWN_SHOWN = 3;
 
     /** Fewer judged calls say nothing about a kernel. */
     private static final int MIN_CALLS = 100;
@@ -155,7 +156,7 @@ final class KernelSummary {
                 .distinct()
                 .toList();
         if (!known.isEmpty()) {
-            line("known", String.join(", ", known));
+            line("known", first(verbose ? known.size() : KNOWN_SHOWN, known));
         }
         skipped(skips(campaign.kernel(), done));
         if (verbose) {
@@ -206,9 +207,12 @@ final class KernelSummary {
         }
         line(
                 "SKIP",
-                skips.stream().limit(SKIPS_SHOWN).map(TestResult::name).collect(Collectors.joining(", "))
-                        + (skips.size() > SKIPS_SHOWN ? " and " + (skips.size() - SKIPS_SHOWN) + " more" : "")
-                        + "; --verbose gives the reasons");
+                first(SKIPS_SHOWN, skips.stream().map(TestResult::name).toList()) + "; --verbose gives the reasons");
+    }
+
+    private static String first(int count, List<String> names) {
+        return names.stream().limit(count).collect(Collectors.joining(", "))
+                + (names.size() > count ? " and " + (names.size() - count) + " more" : "");
     }
 
     private void reason(TestResult skip) {

@@ -90,8 +90,8 @@ record PatchReport(Series series, LinuxKernels kernels, PatchCoverage coverage, 
 
     private Verdict after(Series.Patch patch, Finding finding) {
         try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
-            Failure failure = Replayer.replay(runner, failures.kernel(), finding.program())
-                    .failure();
+            Failure failure =
+                    Replayer.replay(runner, failures.kernel(), finding).failure();
             // The program may also meet an unrelated bug of the base.
             return failure != null && finding.failure().excusedBy(failure) ? Verdict.FAIL : Verdict.PASS;
         } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {

@@ -17,13 +17,13 @@ final class PatchVerdict {
 
     private PatchVerdict() {}
 
-    /** A lost feature would otherwise only skip the tests that need it. */
+    /** A lost feature would otherwise only skip the tests that need it. A call that now does nothing may be a new policy. */
     static List<TestResult> lostFeatures(Capabilities base, Capabilities patched) {
         return patched.missing().entrySet().stream()
                 .filter(entry -> base.has(entry.getKey()) && !entry.getValue().equals(Capabilities.NOT_PROBED))
                 .map(entry -> TestResult.of(
                         "lost " + entry.getKey().text(),
-                        Verdict.FAIL,
+                        entry.getValue().endsWith(Capabilities.NO_EFFECT) ? Verdict.INCONCLUSIVE : Verdict.FAIL,
                         "works only without the patch: " + entry.getValue()))
                 .toList();
     }

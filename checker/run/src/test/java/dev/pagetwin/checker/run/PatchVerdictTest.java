@@ -62,6 +62,12 @@ class PatchVerdictTest {
     }
 
     @Test
+    void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
+        Capabilities less = KERNEL.without(Feature.ZSWAP_STORE, "zswpout" + Capabilities.NO_EFFECT);
+        assertThat(exitCode(PatchVerdict.lostFeatures(KERNEL, less).get(0))).isEqualTo(3);
+    }
+
+    @Test
     void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
         Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
         TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);

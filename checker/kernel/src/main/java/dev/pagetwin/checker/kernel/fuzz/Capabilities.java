@@ -26,6 +26,9 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
     /** The reason for a feature of which nothing is known. Each further probe would cost a boot. */
     public static final String NOT_PROBED = "not probed, as the kernel keeps crashing";
 
+    /** The end of the reason for a feature whose calls succeed, but raise no counter. */
+    public static final String NO_EFFECT = " does not rise";
+
     private static final int MAX_BOOTS = 4;
     private static final int MAX_HUGE_PAGE = 2 << 20;
     private static final Map<Long, String> ERRNOS = Map.of(
@@ -76,7 +79,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
             }
         }
         return !before.isEmpty() && before.equals(counter(runner, feature.event()))
-                ? feature.event() + " does not rise"
+                ? feature.event() + NO_EFFECT
                 : null;
     }
 

@@ -16,7 +16,7 @@ final class Crashes {
     private static final int MAX_LINES = 60;
     private static final Pattern REPORT = Pattern.compile(
             "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:"
-                    + "|\\w+: (?:Bad|Unused) swap|page dumped because: VM_).*)$",
+                    + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
@@ -58,7 +58,8 @@ final class Crashes {
         if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
             return (line.contains("BUG") ? "BUG" : "oops") + in(PC, text);
         }
-        return line.replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+        return line.replaceFirst("^\\S+:\\d+: ", "")
+                .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
     }
 
     private static String in(Pattern function, String text) {

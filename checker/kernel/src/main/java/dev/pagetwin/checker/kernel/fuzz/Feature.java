@@ -72,6 +72,23 @@ public enum Feature {
     FAIL_NTH("allocation failures", "munmap fail-nth=1", arg(Arg.FAIL_NTH)),
     IO_ERRORS("I/O errors", "setup io-errors=yes; mmap", arg(Arg.IO_ERRORS)),
     // The specification lets these calls do nothing. Without a probe, a kernel in which they never work would pass.
+    POPULATE("MADV_POPULATE", "setup tagged=yes; mmap; madvise.populate-read; madvise.populate-write", ""),
+    ADVICE("paging advice", "setup tagged=yes; mmap; store; madvise.cold; madvise.pageout; madvise.willneed", ""),
+    QUERIES(
+            "mincore, msync and futex",
+            "setup tagged=yes; mmap map=shared; store; inspect walk=mincore; inspect walk=msync; inspect walk=futex",
+            ""),
+    PROC_WALKS("pagemap and smaps", "mmap; store; inspect; inspect walk=smaps; inspect walk=clear_refs", ""),
+    MEMPOLICY(
+            "memory policies",
+            "setup tagged=yes; mmap; store; migrate node=1 via=mbind; inspect walk=get_mempolicy; migrate via=migrate_pages",
+            ""),
+    VMSPLICE("vmsplice", "setup tagged=yes; mmap; hold", ""),
+    FALLOCATE("fallocate and fsync", "fallocate; file.sync", ""),
+    SWAPOFF(
+            "swapoff with pages in swap",
+            "setup pages=2; mmap; mmap va=1 map=shared; store len=2 data=1; madvise.pageout len=2; swapoff",
+            ""),
     UFFD_SHMEM("UFFDIO_COPY on shmem", "mmap map=shared; uffd.register; uffd.copy", ""),
     UFFD_HUGETLB("UFFDIO_COPY on hugetlb", "setup hugetlb=CONT; mmap; uffd.register; uffd.copy", ""),
     THP_SPLIT("splitting a THP", "setup pages=512 order=PMD; mmap len=512; store; split", "thp_split_page"),

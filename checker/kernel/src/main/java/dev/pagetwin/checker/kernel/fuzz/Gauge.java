@@ -11,12 +11,21 @@ public record Gauge(String name, List<Term> terms) {
     /** Holds 1 if slab objects are counted exactly. */
     static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
+    static final String BRD_PAGES = "/debug/ramdisk_pages/ram0";
+
+    /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
+    static final String UNACCOUNTED = "unaccounted memory";
+
+    /** Debugging would slow these slab caches too much. They are counted exactly after the executor has shrunk them. */
+    private static final List<String> SHRUNK_SLABS = List.of("vm_area_struct", "maple_node");
+
+    private static final String VMSTAT = "/proc/vmstat";
     private static final String MEMINFO = "/proc/meminfo";
 
-    /** The number after a key at the start of a word, times 1 or -1. */
-    public record Term(int sign, String path, String key) {
+    /** The number after a key at the start of a word, times a factor. */
+    public record Term(int factor, String path, String key) {
         private Term negated() {
-            return new Term(-sign, path, key);
+            return new Term(-factor, path, key);
         }
     }
 
@@ -75,10 +84,28 @@ public record Gauge(String name, List<Term> terms) {
                 new Gauge("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
                 new Gauge("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
                 new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
-        for (String slab : VmConfig.COUNTED_SLABS) {
+        for (String slab : Stream.concat(VmConfig.COUNTED_SLABS.stream(), SHRUNK_SLABS.stream())
+                .toList()) {
             gauges.add(new Gauge(slab + " objects", new Term(1, "/sys/kernel/slab/" + slab + "/objects", "")));
         }
+        gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));
         return gauges;
+    }
+
+    /** Unlike {@code MemFree}, the events do not depend on what the per-CPU lists hold. */
+    private static List<Term> unaccounted(int pageKilobytes) {
+        List<Term> terms = new ArrayList<>();
+        for (String key :
+                List.of("Active", "Inactive", "Unevictable", "Slab", "PageTables", "Hugetlb", "HardwareCorrupted")) {
+            terms.add(meminfo(key).negated());
+        }
+        for (String zone : List.of("dma", "dma32", "normal")) {
+            terms.add(new Term(pageKilobytes, VMSTAT, "pgalloc_" + zone + " "));
+        }
+        terms.add(new Term(-pageKilobytes, VMSTAT, "pgfree "));
+        terms.add(new Term(-pageKilobytes, VMSTAT, "nr_zspages "));
+        terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
+        return terms;
     }
 
     public static Optional<Gauge> named(String name, int pageSize) {
@@ -95,7 +122,7 @@ public record Gauge(String name, List<Term> terms) {
     }
 
     private static Term vmstat(String key) {
-        return new Term(1, "/proc/vmstat", "nr_" + key + " ");
+        return new Term(1, VMSTAT, "nr_" + key + " ");
     }
 
     private static List<Term> onEachNode(String... keys) {

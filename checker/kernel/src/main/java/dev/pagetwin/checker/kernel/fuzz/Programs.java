@@ -22,6 +22,7 @@ final class Programs {
 
     private static final int COST_PER_VISIT = 250;
     private static final int SHORT = 10;
+    private static final int CHAINS_PER_VARIATION = 4;
     private static final int MAX_ALLOCATIONS = 12;
 
     private final Capabilities kernel;
@@ -38,6 +39,9 @@ final class Programs {
     /** Runs and judges a program. */
     interface Tester {
         Outcome test(Program program, boolean profile);
+
+        /** Runs a program that has passed again, between two readings of the gauges. */
+        void testForLeaks(Program program);
 
         /** What has failed so far. */
         List<Bug> bugs();
@@ -98,9 +102,14 @@ final class Programs {
         Outcome outcome = tester.test(avoidingBugs(program), profile);
         cost += Runner.cost(outcome.trace());
         guide.learn(outcome);
-        // Only a profile tells which call reached the patch.
-        if (guide.countMarks(outcome.trace()) && !profile && outcome.failure() == null) {
-            test(outcome.program(), true);
+        if (guide.countMarks(outcome.trace()) && outcome.failure() == null) {
+            if (profile) {
+                // A leak on a rare path would stay below the noise of the periodic checks.
+                tester.testForLeaks(outcome.program());
+            } else {
+                // Only a profile tells which call reached the patch.
+                test(outcome.program(), true);
+            }
         }
         return outcome;
     }
@@ -190,11 +199,17 @@ final class Programs {
         return generator.finish();
     }
 
-    /** Comes to the last step in nearly the same way, goes on at random, and does that again from where it is. */
+    /** Tries the last step on other pages. Or comes to it in nearly the same way, goes on at random, and does that again from where it is. */
     private boolean vary(Program parent, boolean races) {
         // The specification leaves many races undefined, but none may crash the kernel.
         Call setup = races && dice.oneIn(5) ? parent.setup().with(Arg.UNCHECKED, true) : setups.vary(parent.setup());
         Generator generator = new Generator(kernel, dice, new Program(setup, parent.calls()), races);
+        if (dice.oneIn(3)) {
+            for (int i = 0; i < CHAINS_PER_VARIATION; i++) {
+                Chain.appendLike(generator, dice, parent, races);
+            }
+            return stress(generator.finish(), 0, races);
+        }
         List<Step> steps = parent.steps();
         for (int i = 0; i < steps.size(); i++) {
             generator.vary(steps.get(i), (races ? 20 : 6) + 3 * (steps.size() - i));

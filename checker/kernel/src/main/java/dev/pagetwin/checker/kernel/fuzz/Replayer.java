@@ -5,8 +5,10 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Tries to make a kernel fail on a given program. */
 public final class Replayer {
@@ -17,49 +19,65 @@ public final class Replayer {
     /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
     private static final int SWEEP_BUDGET = 12_000;
 
+    private static final int LEAK_SWEEP_BUDGET = 30_000;
+
     private Replayer() {}
 
     /**
-     * Runs a program several times with every oracle, and returns the first outcome that failed, or else the last.
+     * Runs a program several times with every oracle, and returns an outcome that failed, if any did.
      * Between runs other data and tags pass through memory and swap, since stale contents do not show in clean memory.
-     * The window of a race moves from build to build, so it is searched for again.
+     * The window of a race and the number of an allocation move from build to build, so they are searched for again.
      */
-    public static Outcome replay(Runner runner, Capabilities kernel, Program program) {
-        Outcome outcome = runner.run(program);
-        if (outcome.failure() == null) {
-            outcome = runner.runCheckingLeaks(program);
-        }
+    public static Outcome replay(Runner runner, Capabilities kernel, Finding finding) {
+        Program program = finding.program();
+        Outcome first = runner.run(program);
+        Outcome measured = first.failure() == null ? runner.runCheckingLeaks(program) : first;
+        // A leak on the side must not end the search for another failure.
+        Outcome outcome = isLeak(measured.failure()) && !isLeak(finding.failure()) ? first : measured;
         for (int attempt = 0; attempt < ATTEMPTS && outcome.failure() == null; attempt++) {
             // A hugetlb program also gets base pages, for its page tables.
             runner.run(scribble(
                     kernel, attempt % 2 == 0 ? program.setup() : program.setup().with(Arg.HUGETLB, 0)));
             outcome = runner.run(program);
         }
-        long limit = runner.cost() + SWEEP_BUDGET;
-        for (int i = program.calls().size() - 1; i >= 0 && outcome.failure() == null && runner.cost() < limit; i--) {
-            Call call = program.calls().get(i);
-            if (call.has(Arg.RACE) || call.has(Arg.KILL)) {
-                outcome = sweep(runner, outcome, i, Arg.DELAY, delays(runner, program, i), limit);
-            }
-            if (call.has(Arg.FAIL_NTH) && outcome.failure() == null) {
-                outcome = sweep(
-                        runner, outcome, i, Arg.FAIL_NTH, IntStream.rangeClosed(1, call.get(Arg.FAIL_NTH) + 8), limit);
-            }
+        if (outcome.failure() == null) {
+            outcome = sweep(runner, outcome, isLeak(finding.failure()));
         }
-        return outcome;
+        return outcome.failure() == null ? measured : outcome;
     }
 
-    private static Outcome sweep(Runner runner, Outcome passed, int index, Arg arg, IntStream values, long limit) {
-        for (int value : values.toArray()) {
-            if (runner.cost() > limit) {
-                break;
-            }
-            Outcome outcome = runner.run(passed.program().with(index, call -> call.with(arg, value)));
-            if (outcome.failure() != null) {
-                return outcome;
+    private static boolean isLeak(@Nullable Failure failure) {
+        return failure != null && failure.source() == Failure.Source.LEAK;
+    }
+
+    private static Outcome sweep(Runner runner, Outcome passed, boolean leak) {
+        Program program = passed.program();
+        long limit = runner.cost() + (leak ? LEAK_SWEEP_BUDGET : SWEEP_BUDGET);
+        for (int i = program.calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
+            for (Call variant : variants(runner, program, i)) {
+                Program varied = program.with(i, any -> variant);
+                Outcome outcome = leak ? runner.runCheckingLeaks(varied) : runner.run(varied);
+                if (outcome.failure() != null) {
+                    return outcome;
+                }
+                if (runner.cost() > limit) {
+                    break;
+                }
             }
         }
         return passed;
+    }
+
+    /** A call with other allocations failing, and with other delays. */
+    private static List<Call> variants(Runner runner, Program program, int index) {
+        Call call = program.calls().get(index);
+        int last = call.has(Arg.FAIL_NTH) ? Math.min(2 * call.get(Arg.FAIL_NTH) + 8, Arg.FAIL_NTH.max()) : 0;
+        IntStream delays =
+                call.has(Arg.RACE) || call.has(Arg.KILL) ? delays(runner, program, index) : IntStream.empty();
+        return Stream.concat(
+                        IntStream.rangeClosed(1, last).mapToObj(nth -> call.with(Arg.FAIL_NTH, nth)),
+                        delays.mapToObj(delay -> call.with(Arg.DELAY, delay)))
+                .toList();
     }
 
     /** The delays around the recorded one, each moment at which the undisturbed call drops a lock, and an even grid over its duration. */

@@ -20,6 +20,9 @@ public final class Runner implements AutoCloseable {
     /** Caches fill once; a leak grows every time. */
     private static final int LEAK_REPEATS = 6;
 
+    private static final int CACHE_RUNS = 256;
+    private static final int CACHE_BUDGET = 8000;
+
     /** What a boot, a leak check and the start of a program cost, in calls. */
     private static final int BOOT_COST = 2000;
 
@@ -129,6 +132,19 @@ public final class Runner implements AutoCloseable {
 
     /** Runs a program with every oracle. It has leaked if the same gauge grows in each of several runs. */
     public Outcome runCheckingLeaks(Program program) {
+        Outcome outcome = runCheckingLeaks(program, LEAK_REPEATS);
+        Failure leak = outcome.failure();
+        if (leak == null || !leak.title().matches("leaked (.* objects|" + Gauge.UNACCOUNTED + ")")) {
+            return outcome;
+        }
+        // A cache of the kernel's may still be filling up.
+        long limit = cost + CACHE_BUDGET;
+        for (int run = 0; run < CACHE_RUNS && cost < limit; run++) {
+            if (run(program).judged() < outcome.judged() || guest == null || !guest.alive()) {
+                close();
+                return outcome;
+            }
+        }
         return runCheckingLeaks(program, LEAK_REPEATS);
     }
 
@@ -140,7 +156,7 @@ public final class Runner implements AutoCloseable {
         Map<String, Long> growing = new HashMap<>(before.gauges());
         if (program.uses(Arg.COUNT)) {
             // The stacks of many children take new vmalloc space, whose page tables newer kernels count too.
-            growing.remove("page tables");
+            growing.keySet().removeAll(Set.of("page tables", Gauge.UNACCOUNTED));
         }
         for (int repeat = 1; ; repeat++) {
             Outcome outcome = run(program);

@@ -118,6 +118,16 @@ public final class Session implements Programs.Tester {
         return outcome;
     }
 
+    @Override
+    public void testForLeaks(Program program) {
+        statistics.add("leak checks", 1);
+        try {
+            failed(runner.runCheckingLeaks(program));
+        } catch (Runner.Crash crash) {
+            blame(suspects.isEmpty() ? List.of(program) : List.copyOf(suspects), crash);
+        }
+    }
+
     private void resetGauges() {
         suspects.clear();
         limits.clear();
@@ -198,6 +208,11 @@ public final class Session implements Programs.Tester {
             Set<String> grown =
                     measure().growthSince(new Usage(limits, Map.of())).keySet();
             statistics.add(before, usage);
+            // Compaction lowers this one for good, which must not hide later leaks.
+            limits.computeIfPresent(
+                    Gauge.UNACCOUNTED,
+                    (gauge, limit) ->
+                            Math.min(limit, usage.gauges().getOrDefault(gauge, limit) + slack.getOrDefault(gauge, 0L)));
             if (!grown.isEmpty()) {
                 grown.forEach(gauge -> statistics.add("alarms of " + gauge, 1));
                 grown.forEach(gauge -> slack.computeIfPresent(
@@ -217,12 +232,14 @@ public final class Session implements Programs.Tester {
 
     private void raiseLimits() {
         usage.gauges()
-                .forEach((gauge, value) -> limits.merge(
-                        gauge,
-                        value
-                                + slack.computeIfAbsent(
-                                        gauge, any -> gauge.matches("(kmalloc|mm_struct).*") ? FIRST_SLACK : 0),
-                        Math::max));
+                .forEach((gauge, value) ->
+                        limits.merge(gauge, value + slack.computeIfAbsent(gauge, Session::firstSlack), Math::max));
+    }
+
+    private static long firstSlack(String gauge) {
+        return gauge.equals(Gauge.UNACCOUNTED)
+                ? MAX_SLACK / 2
+                : gauge.matches("(kmalloc|mm_struct|maple_node).*") ? FIRST_SLACK : 0;
     }
 
     private void bisect(List<Program> programs, Set<String> gauges) {

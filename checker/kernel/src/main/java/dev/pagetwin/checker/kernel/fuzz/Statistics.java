@@ -44,7 +44,7 @@ public final class Statistics {
     void add(Outcome outcome) {
         add("programs", 1);
         add("calls", outcome.judged());
-        add("calls unchecked", outcome.program().setup().has(Arg.UNCHECKED) ? outcome.judged() : 0);
+
         add("swap " + Arg.SWAP.text(outcome.program().setup().get(Arg.SWAP)), outcome.judged());
         add("abandoned " + outcome.abandoned(), outcome.abandoned() == null ? 0 : 1);
         for (int i = 1; i <= outcome.judged(); i++) {
@@ -54,6 +54,9 @@ public final class Statistics {
             long[] descriptors = Outcome.checksPageTables(outcome.program())
                     ? outcome.trace().pageTables(i)
                     : null;
+            add(
+                    "calls unchecked",
+                    outcome.program().setup().has(Arg.UNCHECKED) || call.type().invisible() ? 1 : 0);
             if (done != null) {
                 add("call " + call.type().text(), done.seen().result() >= 0 ? 1 : 0);
                 add("injected failures", done.injected() || call.has(Arg.KILL) ? 1 : 0);

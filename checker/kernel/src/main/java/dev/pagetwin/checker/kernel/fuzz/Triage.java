@@ -2,6 +2,9 @@ package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Triage implements AutoCloseable {
     /** A kernel that fails most programs would otherwise be shrunk for ever. */
     private static final int SHRINKS_PER_NEW_TITLE = 2;
+
+    private static final int HISTORIES = 4;
 
     private final Campaign campaign;
     private final Runner runner;
@@ -46,8 +51,8 @@ final class Triage implements AutoCloseable {
 
     Bug add(Finding raw) {
         boolean crash = raw.failure().source() == Failure.Source.CRASH;
-        // A warning of the base may also have a cause in the patch, and asking the base costs little.
-        boolean ask = base != null && raw.failure().warning() && !raw.program().uses(Arg.RACE);
+        // A crash with the title of one in the base may also have a cause in the patch.
+        boolean ask = base != null && !raw.program().uses(Arg.RACE);
         List<Bug> sameTitle = bugs.stream()
                 .filter(bug -> bug.signature().title().equals(raw.failure().title()))
                 .filter(bug -> bug.known() ? crash && !ask : crash || bug.confirmed())
@@ -99,12 +104,38 @@ final class Triage implements AutoCloseable {
                         base.close();
                     }
                     // It may have failed in another way this time.
-                    boolean old = base == null ? inBaseline(again).isPresent() : failsOnBase(again);
+                    boolean old = base == null
+                            ? inBaseline(again).isPresent()
+                            : failsOnBase(again) || inBaseline(again).isPresent() && byChance(fresh, again);
                     return added(new Bug(again.signature(), again, true, old, 1));
                 }
             }
         }
         return added(new Bug(listed.orElse(shrunk.signature()), shrunk, false, listed.isPresent(), 1));
+    }
+
+    /**
+     * A known bug that depends on stale memory can hit the patched kernel and spare the base. So a failure that looks
+     * like one must tell the two apart after several different histories.
+     */
+    private boolean byChance(Runner patched, Finding finding) {
+        Runner unpatched = base;
+        for (int history = 1; history <= HISTORIES && unpatched != null; history++) {
+            Call setup = Call.of(CallType.SETUP)
+                    .with(Arg.SWAP, campaign.kernel().anySwapDevice())
+                    .with(Arg.CPUS, finding.program().setup().get(Arg.CPUS));
+            for (Runner guest : List.of(patched, unpatched)) {
+                guest.close();
+                guest.run(new Program(setup, List.of(Call.of(CallType.FORK_IDLE).with(Arg.COUNT, history * history))));
+                if (history % 2 == 0) {
+                    guest.run(Replayer.scribble(campaign.kernel(), setup));
+                }
+            }
+            if (reproduce(patched, finding) == null || failsOnBase(finding)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Optional<Signature> inBaseline(Finding finding) {
@@ -125,12 +156,12 @@ final class Triage implements AutoCloseable {
     private boolean failsOnBase(Finding finding) {
         Failure failure = base == null
                 ? null
-                : Replayer.replay(base, campaign.kernel(), finding.program()).failure();
+                : Replayer.replay(base, campaign.kernel(), finding).failure();
         return failure != null && finding.failure().excusedBy(failure);
     }
 
     private @Nullable Finding reproduce(Runner fresh, Finding finding) {
-        Outcome outcome = Replayer.replay(fresh, campaign.kernel(), finding.program());
+        Outcome outcome = Replayer.replay(fresh, campaign.kernel(), finding);
         Failure failure = outcome.failure();
         return failure == null
                         || (failure.source() == Failure.Source.LEAK)

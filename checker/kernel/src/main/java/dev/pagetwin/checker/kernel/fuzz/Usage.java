@@ -20,11 +20,14 @@ record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
         Map<String, Long> gauges = new LinkedHashMap<>();
         boolean slabs = !file.apply(Gauge.SLAB_DEBUGGING).startsWith("0");
         for (Gauge gauge : Gauge.all(pageSize)) {
-            if (slabs || !gauge.name().endsWith(" objects")) {
+            // Where slabs cannot be counted, KASAN may be allocating pages of its own.
+            if (gauge.name().equals(Gauge.UNACCOUNTED)
+                    ? slabs && !once.apply(Gauge.BRD_PAGES).isBlank()
+                    : slabs || !gauge.name().endsWith(" objects")) {
                 gauges.put(
                         gauge.name(),
                         gauge.terms().stream()
-                                .mapToLong(term -> term.sign() * number(once.apply(term.path()), term.key()))
+                                .mapToLong(term -> term.factor() * number(once.apply(term.path()), term.key()))
                                 .sum());
             }
         }

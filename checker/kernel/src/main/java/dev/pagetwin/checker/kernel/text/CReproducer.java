@@ -151,7 +151,8 @@ public final class CReproducer {
     private static String row(String name, int pageSize) {
         return Gauge.named(name, pageSize)
                 .map(gauge -> gauge.terms().stream()
-                        .map(term -> "\t\t{ " + term.sign() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n")
+                        .map(term ->
+                                "\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n")
                         .collect(Collectors.joining(
                                 "",
                                 "\t{ \"" + name + (gauge.unit().isEmpty() ? "" : " in" + gauge.unit()) + "\", {\n",

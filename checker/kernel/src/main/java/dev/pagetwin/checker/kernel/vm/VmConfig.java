@@ -38,7 +38,7 @@ public record VmConfig(
             "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr norandmaps"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " cgroup.memory=nokmem transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
-                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability";
+                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";
 
     public VmConfig withParameters(String parameters) {
         return new VmConfig(qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);

@@ -24,6 +24,7 @@ class CrashesTest {
             page dumped because: VM_WARN_ON_FOLIO(demo) | WARNING in inner
             page dumped because: VM_BUG_ON_PAGE(demo) | BUG in inner
             kernel BUG at mm/demo.c:12! | BUG in inner
+            mm/demo.c:12: bad pmd 0000000000001234. | bad pmd
             Unable to handle kernel paging request at virtual address ffff000000001234 | oops in inner
             Internal error: Oops: 0000000096000004 [#1] SMP | oops in inner
             BUG: Bad page state in process init  pfn:41234 | BUG: Bad page state

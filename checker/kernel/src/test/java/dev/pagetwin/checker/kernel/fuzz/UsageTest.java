@@ -51,6 +51,14 @@ class UsageTest {
     }
 
     @Test
+    void aPageThatNoCounterExplainsIsALeak() {
+        Usage idle = usage(Map.of(Gauge.BRD_PAGES, "0"));
+        Map<String, String> files = Map.of(
+                Gauge.BRD_PAGES, "1", "/proc/vmstat", "pgalloc_normal 9\npgfree 5", "/proc/meminfo", "Slab: 8 kB");
+        assertThat(usage(files).growthSince(idle)).isEqualTo(Map.of(Gauge.UNACCOUNTED, 4L));
+    }
+
+    @Test
     void aSlotInTheSwapCacheIsNoLeak() {
         Usage cached = usage(Map.of("/proc/meminfo", "SwapTotal: 8 kB\nSwapFree: 4 kB\nSwapCached: 4 kB"));
         assertThat(cached.growthSince(usage(Map.of()))).isEmpty();
