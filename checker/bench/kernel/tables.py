@@ -18,8 +18,14 @@ def by_number(path):
     return {number: rest for number, *rest in rows(path)}
 
 
-def found_in(path):
-    return {number: row for number, row in by_number(path).items() if row[1] != 'missed'}
+def found_in(run):
+    return {number: row for number, row in run.items() if row[1] != 'missed'}
+
+
+def joined(results, first, second):
+    """The second run searched again for some that the first had missed. The seconds add up."""
+    earlier = by_number(results / first)
+    return earlier | {number: [int(earlier[number][0]) + int(seconds), title] for number, (seconds, title) in by_number(results / second).items()}
 
 
 def table(heading, body):
@@ -33,26 +39,27 @@ def share(found, numbers):
 
 def fixes(results):
     listed, needs = by_number(HERE / 'fixes.tsv'), by_number(HERE / 'needs.tsv')
-    found, peers = found_in(results / 'fixes'), by_number(results / 'peers-fixes')
+    unaimed, peers = found_in(by_number(results / 'fixes')), by_number(results / 'peers-fixes')
+    found = found_in(joined(results, 'fixes', 'aimed'))
+    aimed = by_number(results / 'aimed')
     own = [number for number, row in listed.items() if row[3] == 'yes']
     yield '## Real fixes'
     yield (f'pagetwin finds **{share(found, listed)}**; the target is 25 %. Of those by which a program loses or misreads its own\n'
-           f'data it finds {share(found, own)}; the target is half. The peers together find {len(peers)}.')
+           f'data it finds {share(found, own)}; the target is half. The peers together find {len(peers)}.\n'
+           f'{len(unaimed)} were found with no hint, and {len(found) - len(unaimed)} among the {len(aimed)} at whose lines the search was then aimed.')
     reasons = collections.Counter(needs[number][0].split(';')[0] for number in listed if number not in found)
     yield table(['reason for a miss', 'fixes'], reasons.most_common())
     yield table(['', 'fixed in', 'title', 'own data', 'result'], [
         [number, version, f'`{title}`', own_data,
-         f'**found** after {found[number][0]} s' if number in found else 'missed: ' + (needs[number][0] if status == 'switched' else status)]
+         (f'**found** after {found[number][0]} s' if number in found else 'missed: ' + (needs[number][0] if status == 'switched' else status))
+         + (' (aimed)' if number in aimed else '')]
         for number, (version, title, _, own_data, status) in listed.items()])
 
 
 def mutants(results):
     yield '## Mutants'
-    if not (results / 'mutants').exists():
-        yield 'Not measured. [mutants.tsv](mutants.tsv) lists and classifies them.'
-        return
-    listed, ran = by_number(HERE / 'mutants.tsv'), by_number(results / 'mutants')
-    found, peers = found_in(results / 'mutants'), by_number(results / 'peers-mutants')
+    listed, ran = by_number(HERE / 'mutants.tsv'), joined(results, 'mutants', 'survivors')
+    found, peers = found_in(ran), by_number(results / 'peers-mutants')
     harmful = [number for number, row in listed.items() if row[1] in ('visible', 'leak')]
     sample = [number for number in harmful if int(number) <= 20]
     yield (f'Of the mutants that a program can see or that leak, pagetwin kills **{share(found, harmful)}**; the target is 90 %.\n'
@@ -65,12 +72,12 @@ def mutants(results):
 def coverage(results):
     runs = {}
     for name in 'guided', 'unguided':
-        for seconds, file, ran, lines in rows(results / name) if (results / name).exists() else []:
+        for seconds, file, ran, lines in rows(results / name):
             runs.setdefault(name, {}).setdefault(seconds, {})[file] = int(ran), int(lines)
     yield '## Line coverage'
     for name in 'guided', 'unguided':
         totals = [f'{sum(ran for ran, _ in files.values()):,} after {seconds} s' for seconds, files in runs.get(name, {}).items()]
-        yield f'Lines of mm that ran, {name}: {"; ".join(totals) or "not measured"}.'
+        yield f'Lines of mm that ran, {name}: {"; ".join(totals)}.'
     for seconds, files in list(runs.get('guided', {}).items())[-1:]:
         yield table(['file', f'% after {seconds} CPU s', 'target after 600'], [
             [f'`{file}`', 100 * ran // lines, TARGETS[stem]]

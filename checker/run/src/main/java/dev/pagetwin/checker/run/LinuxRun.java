@@ -108,7 +108,7 @@ final class LinuxRun {
         if (!coverage.changesCode()) {
             return unsearched(unrun, "no code changed; the series builds, and no search was needed");
         }
-        if (!unrun.untested().isEmpty() && !neverRan(unrun) && !request.allowUntested()) {
+        if (!unrun.untested().isEmpty() && !neverRan(unrun) && coverage.marks().isEmpty() && !request.allowUntested()) {
             return unsearched(unrun, "the changed code is not built, so nothing ran; see --config");
         }
         budget();

@@ -59,9 +59,14 @@ public final class PatchCoverage {
         BitSet marks = new BitSet();
         plans.stream()
                 .filter(plan -> SourceFile.isSource(plan.file.path()))
-                .flatMap(plan -> Stream.concat(plan.lines.values().stream(), Stream.of(plan.around)))
-                .forEach(probe -> probe.instructions().forEach(marks::set));
+                .forEach(plan -> aim(plan).instructions().forEach(marks::set));
         return marks;
+    }
+
+    /** The compiler often merges error paths, and such a hunk is somewhere in its function. */
+    private Probe aim(Plan plan) {
+        Probe own = Probe.any(Stream.concat(plan.lines.values().stream(), Stream.of(plan.around)));
+        return own.equals(Probe.OPTIMISED) ? probes.function(tree.file(plan.file.path()), plan.hunk.newFirst()) : own;
     }
 
     public CoverageReport measure(BitSet ran) {

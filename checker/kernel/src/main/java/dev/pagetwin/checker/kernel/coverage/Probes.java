@@ -81,6 +81,12 @@ final class Probes {
                         && !arms.builtWith(unit.first(), other.first()));
     }
 
+    /** The whole function that has this line. */
+    Probe function(SourceFile file, int line) {
+        return Probe.any(
+                file.on(line, Integer.MAX_VALUE).limit(1).mapToObj(index -> entry(file, file.function(index))));
+    }
+
     /** A function that was folded into its callers counts by them. */
     private Probe entry(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {

@@ -110,7 +110,10 @@ public enum Feature {
             "pswpout"),
 
     ZSWAP("zswap", "zswap zswap=yes", arg(Arg.ZSWAP).or(calls(CallType.ZSWAP))),
-    ZSWAP_STORE("storing in zswap", "setup zswap=yes; mmap; store data=1; madvise.pageout", "zswpout");
+    ZSWAP_STORE(
+            "storing in zswap",
+            "setup zswap=yes; mmap; store data=1; madvise.pageout; swapoff swap=loop; madvise.pageout",
+            "zswpout");
 
     /** A call in a program with this setup. */
     record Use(Call setup, Call call, int pmdOrder) {

@@ -38,7 +38,8 @@ public final class Replayer {
             // A hugetlb program also gets base pages, for its page tables.
             runner.run(scribble(
                     kernel, attempt % 2 == 0 ? program.setup() : program.setup().with(Arg.HUGETLB, 0)));
-            outcome = runner.run(program);
+            // One unrelated free is enough to hide a leak.
+            outcome = isLeak(finding.failure()) ? runner.runCheckingLeaks(program) : runner.run(program);
         }
         if (outcome.failure() == null) {
             outcome = sweep(runner, outcome, isLeak(finding.failure()));

@@ -104,10 +104,12 @@ final class Triage implements AutoCloseable {
                         base.close();
                     }
                     // It may have failed in another way this time.
-                    boolean old = base == null
-                            ? inBaseline(again).isPresent()
-                            : failsOnBase(again) || inBaseline(again).isPresent() && byChance(fresh, again);
-                    return added(new Bug(again.signature(), again, true, old, 1));
+                    boolean resembles = inBaseline(again).isPresent();
+                    boolean old = base == null ? resembles : failsOnBase(again);
+                    return added(
+                            base != null && resembles && !old
+                                    ? comparedAgain(fresh, base, again)
+                                    : new Bug(again.signature(), again, true, old, 1));
                 }
             }
         }
@@ -116,11 +118,11 @@ final class Triage implements AutoCloseable {
 
     /**
      * A known bug that depends on stale memory can hit the patched kernel and spare the base. So a failure that looks
-     * like one must tell the two apart after several different histories.
+     * like one must tell the two apart after several different histories, or else is not confirmed.
      */
-    private boolean byChance(Runner patched, Finding finding) {
-        Runner unpatched = base;
-        for (int history = 1; history <= HISTORIES && unpatched != null; history++) {
+    private Bug comparedAgain(Runner patched, Runner unpatched, Finding finding) {
+        boolean reliable = true;
+        for (int history = 1; history <= HISTORIES; history++) {
             Call setup = Call.of(CallType.SETUP)
                     .with(Arg.SWAP, campaign.kernel().anySwapDevice())
                     .with(Arg.CPUS, finding.program().setup().get(Arg.CPUS));
@@ -131,11 +133,14 @@ final class Triage implements AutoCloseable {
                     guest.run(Replayer.scribble(campaign.kernel(), setup));
                 }
             }
-            if (reproduce(patched, finding) == null || failsOnBase(finding)) {
-                return true;
+            if (failsOnBase(finding)) {
+                return new Bug(finding.signature(), finding, true, true, 1);
             }
+            reliable = reliable && reproduce(patched, finding) != null;
         }
-        return false;
+        boolean seenOnBase =
+                bugs.stream().anyMatch(bug -> bug.known() && bug.signature().covers(finding.signature()));
+        return new Bug(finding.signature(), finding, reliable, !reliable && seenOnBase, 1);
     }
 
     private Optional<Signature> inBaseline(Finding finding) {

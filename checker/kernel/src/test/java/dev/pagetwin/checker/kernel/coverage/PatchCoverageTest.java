@@ -238,6 +238,14 @@ class PatchCoverageTest {
     }
 
     @Test
+    void aHunkWithoutInstructionsIsAimedAtThroughItsFunction() {
+        PatchCoverage coverage = coverage("a.c", "51", "0");
+        assertThat(coverage.marks().cardinality()).isPositive();
+        assertThat(coverage.measure(coverage.marks()).untested()).hasSize(1);
+        assertThat(coverage("off.c", "41", "0").marks().cardinality()).isZero();
+    }
+
+    @Test
     void renders() {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
         CoverageReport report = coverage.measure(RAN);
