@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Shrinks the failures of one boot, groups them by signature, and tells new ones from known ones. */
@@ -107,8 +108,7 @@ final class Triage implements AutoCloseable {
                     boolean resembles = inBaseline(again).isPresent();
                     boolean old = base == null ? resembles : failsOnBase(again);
                     return added(
-                            base != null && resembles && !old
-                                    ? comparedAgain(fresh, base, again)
+                            base != null && !old && (resembles || seenOnBase(again)) ? comparedAgain(fresh, base, again)
                                     : new Bug(again.signature(), again, true, old, 1));
                 }
             }
@@ -121,6 +121,9 @@ final class Triage implements AutoCloseable {
      * like one must tell the two apart after several different histories, or else is not confirmed.
      */
     private Bug comparedAgain(Runner patched, Runner unpatched, Finding finding) {
+        if (failsWithOtherSettings(unpatched, finding)) {
+            return new Bug(finding.signature(), finding, true, true, 1);
+        }
         boolean reliable = true;
         for (int history = 1; history <= HISTORIES; history++) {
             Call setup = Call.of(CallType.SETUP)
@@ -138,9 +141,29 @@ final class Triage implements AutoCloseable {
             }
             reliable = reliable && reproduce(patched, finding) != null;
         }
-        boolean seenOnBase =
-                bugs.stream().anyMatch(bug -> bug.known() && bug.signature().covers(finding.signature()));
-        return new Bug(finding.signature(), finding, reliable, !reliable && seenOnBase, 1);
+        // A new way to a crash of the base may be the patch's fault or not, and its program must stay private.
+        boolean doubtful = finding.failure().crashed() && seenOnBase(finding);
+        return new Bug(finding.signature(), finding, reliable && !doubtful, !reliable && seenOnBase(finding), 1);
+    }
+
+    private boolean seenOnBase(Finding finding) {
+        return bugs.stream().anyMatch(bug -> bug.known() && bug.signature().covers(finding.signature()));
+    }
+
+    /** A patch that changes a policy can lead a program to a bug that the base has under other settings. */
+    private boolean failsWithOtherSettings(Runner unpatched, Finding finding) {
+        Call setup = finding.program().setup();
+        return Stream.of(
+                        setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)),
+                        setup.with(Arg.SWAP, setup.is(Arg.SWAP, "loop") ? "zram" : "loop"),
+                        setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"),
+                        setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)))
+                .map(other -> new Program(other, finding.program().calls()))
+                .filter(program -> campaign.kernel().lacks(program) == null)
+                .anyMatch(program -> {
+                    Finding found = reproduce(unpatched, new Finding(program, finding.failure()));
+                    return found != null && found.failure().title().equals(finding.failure().title());
+                });
     }
 
     private Optional<Signature> inBaseline(Finding finding) {
