@@ -110,7 +110,9 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         Failure failure = finding.failure();
         boolean certain = bug.confirmed() || bug.known();
         String seed = target.search().repeatable(context) ? ", found with --seed " + context.seed() : "";
-        String note = certain ? "" : "; not confirmed from a fresh boot" + seed;
+        String note = certain
+                ? ""
+                : "; not confirmed" + (target.base() == null ? "" : " as new") + " from a fresh boot" + seed;
         // Without a reproducer, a pass of the base does not show that the patch is the cause.
         Verdict verdict = certain || target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         TestResult test = withheld(finding)

@@ -96,6 +96,11 @@ final class Generator {
         return type;
     }
 
+    /** Makes a type of call a common one in this program. */
+    void favour(CallType type) {
+        weights[type.ordinal()] = Math.max(weights[type.ordinal()], Weights.COMMON);
+    }
+
     int pmdOrder() {
         return kernel.pmdOrder();
     }

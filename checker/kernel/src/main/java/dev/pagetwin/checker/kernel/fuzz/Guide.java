@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.fuzz;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Keeps the corpus of one boot, and says which of its programs deserves work: the one whose code runs most rarely. */
@@ -30,6 +32,11 @@ final class Guide {
     private static final int MAX_PATHS = 120;
     private static final int MIN_PATHS_PER_SITE = 4;
 
+    private static final int PATIENCE = 4;
+    /** Fewer new instructions may be an interrupt's. */
+    private static final int NOISE = 8;
+
+    private final Map<List<Integer>, int[]> barrenBySize = new HashMap<>();
     private final BitSet marks;
     private final BitSet reached;
     private final Map<Integer, Set<List<Integer>>> pathsBySite = new HashMap<>();
@@ -58,6 +65,9 @@ final class Guide {
         int passed = failure == null || failure.call() > 0 ? outcome.judged() : 0;
         for (int call = 1; call <= passed; call++) {
             int[] news = news(outcome, call);
+            int[] barren = barren(outcome.program().setup());
+            int type = outcome.program().calls().get(call - 1).type().ordinal();
+            barren[type] = news.length > NOISE ? 0 : barren[type] + 1;
             if (news.length > 0) {
                 put(new Corpus.Entry(
                         Slice.through(outcome.program(), call),
@@ -67,6 +77,20 @@ final class Guide {
             }
         }
         reached.or(outcome.trace().coverage());
+    }
+
+    /** For each type of call, how often in a row it has reached nothing new with this size of folio. */
+    private int[] barren(Call setup) {
+        return barrenBySize.computeIfAbsent(
+                List.of(setup.get(Arg.ORDER), setup.get(Arg.HUGETLB)), any -> new int[CallType.values().length]);
+    }
+
+    /** The calls, among those that are defined anywhere, that are untried or have lately reached new code. */
+    List<CallType> promising(Call setup) {
+        int[] barren = barren(setup);
+        return Stream.of(CallType.values())
+                .filter(type -> type.invisible() && barren[type.ordinal()] < PATIENCE)
+                .toList();
     }
 
     /** The instructions that a call ran first. A new call path into a patch counts as new code. */

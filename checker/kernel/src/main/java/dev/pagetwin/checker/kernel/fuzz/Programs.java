@@ -17,8 +17,10 @@ final class Programs {
     private static final int CALLS = 160;
     /** A call on pages of 2 MB costs several others. */
     private static final int CALLS_ON_HUGE_PAGES = 50;
-    /** At first all code is new, which tells nothing. In calls, like all costs. */
-    private static final int WARM_UP = 5000;
+    /** At first new programs reach new code faster than variations do. In calls, like all costs. */
+    private static final int WARM_UP = 50_000;
+
+    private static final int WARM_UP_WITH_PATCH = 5000;
 
     private static final int COST_PER_VISIT = 250;
     private static final int SHORT = 10;
@@ -54,7 +56,7 @@ final class Programs {
         this.tester = tester;
         this.setups = new Setups(kernel, dice);
         this.schedules = new Schedules(dice);
-        this.credit = guide.corpus().equals(Corpus.EMPTY) ? -WARM_UP : 0;
+        this.credit = !guide.corpus().equals(Corpus.EMPTY) ? 0 : guide.urgent() ? -WARM_UP_WITH_PATCH : -WARM_UP;
     }
 
     /** Tests a few programs on this many CPUs. */
@@ -68,12 +70,11 @@ final class Programs {
         boolean races = cpus > 1 || dice.oneIn(6);
         Call setup = setups.next().with(Arg.CPUS, cpus);
         int length = Math.max(setup.get(Arg.ORDER), setup.get(Arg.HUGETLB)) >= 7 ? CALLS_ON_HUGE_PAGES : CALLS;
-        stress(
-                new Generator(kernel, dice, new Program(setup, List.of()), races)
-                        .extend(length)
-                        .finish(),
-                0,
-                races);
+        Generator generator = new Generator(kernel, dice, new Program(setup, List.of()), races);
+        if (guided) {
+            guide.promising(setup).forEach(generator::favour);
+        }
+        stress(generator.extend(length).finish(), 0, races);
         credit += (cost - before) * (guide.reachesPatch() ? 4 : guide.urgent() ? 2 : 1) / 2;
     }
 

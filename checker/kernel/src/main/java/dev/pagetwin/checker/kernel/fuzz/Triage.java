@@ -108,7 +108,8 @@ final class Triage implements AutoCloseable {
                     boolean resembles = inBaseline(again).isPresent();
                     boolean old = base == null ? resembles : failsOnBase(again);
                     return added(
-                            base != null && !old && (resembles || seenOnBase(again)) ? comparedAgain(fresh, base, again)
+                            base != null && !old && (resembles || seenOnBase(again))
+                                    ? comparedAgain(fresh, base, again)
                                     : new Bug(again.signature(), again, true, old, 1));
                 }
             }
@@ -162,7 +163,8 @@ final class Triage implements AutoCloseable {
                 .filter(program -> campaign.kernel().lacks(program) == null)
                 .anyMatch(program -> {
                     Finding found = reproduce(unpatched, new Finding(program, finding.failure()));
-                    return found != null && found.failure().title().equals(finding.failure().title());
+                    return found != null
+                            && found.failure().title().equals(finding.failure().title());
                 });
     }
 

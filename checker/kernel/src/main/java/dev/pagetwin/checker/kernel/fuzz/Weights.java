@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 
 /** How often each type of call is drawn. Slow calls are rare. */
 final class Weights {
+    static final int COMMON = 30;
     private static final Set<CallType> ALWAYS =
             EnumSet.of(CallType.READ, CallType.STORE, CallType.STG, CallType.PAGEOUT, CallType.COLLAPSE);
 

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.kernel.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.vm.Traces;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
@@ -81,6 +83,16 @@ class GuideTest {
         assertThat(Stream.generate(() -> guide.countMarks(Traces.ran(10))).limit(9))
                 .startsWith(true)
                 .endsWith(false);
+    }
+
+    @Test
+    void aCallIsFavouredUntilItStopsReachingNewCode() {
+        Program program = Program.parse("setup; compact");
+        for (int i = 0; i < 10; i++) {
+            guide.learn(new Outcome(program, Traces.ran(10), 1, null, null));
+        }
+        assertThat(guide.promising(program.setup())).contains(CallType.KSM).doesNotContain(CallType.COMPACT);
+        assertThat(guide.promising(Call.parse("setup order=2"))).contains(CallType.COMPACT);
     }
 
     @Test
