@@ -52,6 +52,7 @@ static long do_mmap(const struct call *call)
 
 	if (shared->setup.hugetlb)
 		flags |= MAP_HUGETLB | huge_flag();
+	shared->device_was_mapped |= call->device;
 	if (call->device)
 		return status(sys(mmap, address_of(call->va), size, protection(call), flags,
 		                  device_fd, device_address + offset));
@@ -522,6 +523,9 @@ static long make_call(struct thread *self)
 	case CALL_DETOUR:
 		return do_detour(call, address);
 	case CALL_REMAP_FILE_PAGES:
+		/* An offset in the file means nothing to the device. */
+		if (shared->device_was_mapped)
+			return -EINVAL;
 		return sys(remap_file_pages, address, size, 0, position / page_size);
 	case CALL_MPROTECT:
 		return sys(mprotect, pointer, size, protection(call));

@@ -73,6 +73,7 @@ static struct shared {
 	/* The size of a page, or of a huge page in a hugetlb program. */
 	u64 unit;
 	int file;
+	int device_was_mapped;
 	int next;
 	int completed;
 	int race_length;

@@ -250,6 +250,7 @@ static long apply_setup(const struct call *setup)
 	shared->unit = page_size << setup->hugetlb;
 	shared->base = setup->low ? 0 : BOUNDARY - setup->below * shared->unit;
 	shared->origin = setup->origin ? (1UL << setup->origin) - setup->below * shared->unit : 0;
+	shared->device_was_mapped = 0;
 	reset_knobs();
 	result = create_file(setup);
 	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)

@@ -31,6 +31,16 @@ public record Step(List<Call> calls) {
     /** The calls whose result tells which pages were empty. */
     private static final Set<CallType> FILLS = EnumSet.of(CallType.UFFD_COPY, CallType.UFFD_ZERO, CallType.UFFD_MOVE);
 
+    /** The kernel copies their granule with several instructions, so another access can tear it. */
+    private static final Set<CallType> COPIES = EnumSet.of(
+            CallType.VM_READ,
+            CallType.VM_WRITE,
+            CallType.MEM_READ,
+            CallType.MEM_WRITE,
+            CallType.FILE_READ,
+            CallType.FILE_WRITE,
+            CallType.DMA);
+
     public Step(Call call) {
         this(List.of(call));
     }
@@ -182,6 +192,12 @@ public record Step(List<Call> calls) {
             return true;
         }
 
+        if (COPIES.contains(call.type())
+                && call.get(Arg.GRANULE) == other.get(Arg.GRANULE)
+                && other.type().access()
+                && (call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA))) {
+            return true;
+        }
         // A page is zapped before it gets its guard marker, and reads as new in between.
         if (call.type() == CallType.GUARD_INSTALL
                 && call.mm() == other.mm()

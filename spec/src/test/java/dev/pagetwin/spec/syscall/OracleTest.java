@@ -201,6 +201,7 @@ class OracleTest {
             pin va=1 race=1; truncate | pin va=1; truncate
             munmap race=2; store; load | munmap; store; load
             file.udmabuf; load | load
+            vm.write race=1; load | vm.write; load
             checked-load fail-nth=1; load | load
             """)
     void undefinedCallsAreDroppedAndUndefinedRacesRunInSequence(String calls, String kept) {

@@ -12,6 +12,7 @@ import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -40,6 +41,9 @@ public record Outcome(
         int judged = 0;
         for (Step step : program.steps()) {
             int first = judged + 1;
+            if (program.setup().has(Arg.UNCHECKED) && forkFailed(step, trace, first)) {
+                return new Outcome(program, trace, judged, null, "fork failed");
+            }
             List<Observation> seen = new ArrayList<>();
             for (Call call : step.calls()) {
                 Trace.Completion completion = trace.completion(first + seen.size());
@@ -56,9 +60,7 @@ public record Outcome(
                             null,
                             "the executor could not prepare " + call.type().text());
                 }
-                if (call.type() == CallType.FORK && completion.seen().result() < 0 && program.uses(Arg.UNCHECKED)) {
-                    return new Outcome(program, trace, judged, null, "fork failed");
-                }
+
                 seen.add(completion.seen());
             }
             try {
@@ -83,6 +85,16 @@ public record Outcome(
             judged += seen.size();
         }
         return new Outcome(program, trace, judged, null, null);
+    }
+
+    /** That ends the process, even while another of its threads is in an earlier call. */
+    private static boolean forkFailed(Step step, Trace trace, int first) {
+        return IntStream.range(0, step.calls().size()).anyMatch(i -> {
+            Trace.Completion done = trace.completion(first + i);
+            return step.calls().get(i).type() == CallType.FORK
+                    && done != null
+                    && done.seen().result() < 0;
+        });
     }
 
     /** Another CPU could be in the middle of changing them. */

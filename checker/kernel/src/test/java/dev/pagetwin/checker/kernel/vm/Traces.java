@@ -31,6 +31,15 @@ public final class Traces {
         return trace;
     }
 
+    /** The setup succeeds, one call returns this, and then a process ends. */
+    public static Trace diedAfter(int call, long result) {
+        Trace trace = new Trace();
+        trace.add(Protocol.Message.RESULT, 0, Protocol.buffer(new byte[32]));
+        trace.add(Protocol.Message.RESULT, call, Protocol.buffer(new byte[32]).putLong(0, result));
+        trace.add(Protocol.Message.DIED, call, Protocol.buffer(new byte[8]));
+        return trace;
+    }
+
     public static Trace stalled(String text, long... stack) {
         ByteBuffer addresses = ByteBuffer.allocate(stack.length * Long.BYTES);
         addresses.asLongBuffer().put(stack);

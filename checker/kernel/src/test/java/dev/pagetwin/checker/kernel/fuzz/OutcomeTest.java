@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.kernel.fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.vm.Traces;
+import dev.pagetwin.spec.syscall.Program;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class OutcomeTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup hugetlb=4; mmap | 1 | -12 | the hugetlb pool ran out
+            setup hugetlb=4; mmap | 1 | -22 | wrong result
+            setup; mmap | 1 | -12 | wrong result
+            setup unchecked=yes; mmap race=1; fork child=B | 2 | -12 | fork failed
+            setup unchecked=yes; mmap race=1; fork child=B | 2 | 0 | process died
+            """)
+    void onlyAShortageOfOurOwnMakingIsNoFailure(String program, int call, long result, String expected) {
+        Outcome outcome = Outcome.judge(Program.parse(program), Traces.diedAfter(call, result), 4096);
+        assertThat(
+                        outcome.failure() == null
+                                ? outcome.abandoned()
+                                : outcome.failure().title())
+                .isEqualTo(expected);
+    }
+}
