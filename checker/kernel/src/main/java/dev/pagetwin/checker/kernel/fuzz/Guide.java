@@ -122,7 +122,8 @@ final class Guide {
     boolean countMarks(Trace trace) {
         boolean rare = false;
         for (int mark : marks.stream().filter(trace.coverage()::get).toArray()) {
-            rare |= hitsByMark.merge(mark, 1, Integer::sum) <= MIN_PATHS_PER_SITE;
+            rare |= hitsByMark.getOrDefault(mark, 0) < MIN_PATHS_PER_SITE;
+            hitsByMark.merge(mark, 1, Integer::sum);
         }
         return rare;
     }
