@@ -5,18 +5,22 @@ import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.build.BuildCache;
 import dev.pagetwin.checker.kernel.fetch.KernelConfig;
 import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.fetch.SourceTrees;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.KernelChoice;
 import dev.pagetwin.checker.options.MirrorChoice;
 import dev.pagetwin.checker.options.ProgressReporter;
+import dev.pagetwin.checker.options.SandboxChoice;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -26,10 +30,20 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
         name = "setup",
         header = "Download QEMU and stock arm64 kernels.",
-        description = "Unpacks Debian's signed packages into a cache directory, with a cross compiler if the "
-                + "host has none. Needs apt but not root. check --kernel does this by itself.",
-        footer = {"", "Examples:", "  pagetwin setup", "  pagetwin setup --kernel 6.12 --cache /var/tmp/kernels"})
+        description = "Unpacks Debian's signed packages into a cache directory, with a cross compiler and "
+                + "bubblewrap if the host has none that works. Needs apt but not root. check does this by itself.",
+        footer = {
+            "",
+            "Examples:",
+            "  pagetwin setup",
+            "  pagetwin setup --tree linux",
+            "  pagetwin setup --kernel 6.12 --cache /var/tmp/kernels"
+        })
 final class SetupCommand extends Command {
+    private static final String[] FETCH_OPTIONS = {
+        "--kernel", "--qemu", "--fetch-tools", "--tree", "--no-sandbox", "--mirror", "--allow-expired"
+    };
+
     @Mixin
     private KernelChoice choice = new KernelChoice();
 
@@ -45,6 +59,20 @@ final class SetupCommand extends Command {
             paramLabel = "PROGRAM",
             description = "Take this qemu-system-aarch64, version 10 or newer, instead of Debian's.")
     private @Nullable Path qemu;
+
+    @Option(
+            names = "--fetch-tools",
+            description = "Fetch QEMU, the cross compiler and bubblewrap even if PATH has them.")
+    private boolean fetchTools;
+
+    @Option(
+            names = "--tree",
+            paramLabel = "DIR",
+            description = "Instead of a kernel, unpack Debian's source tree of one --kernel (default: 6.12) as DIR.")
+    private @Nullable Path tree;
+
+    @Mixin
+    private SandboxChoice sandbox = new SandboxChoice();
 
     @Mixin
     private MirrorChoice mirror = new MirrorChoice();
@@ -63,7 +91,8 @@ final class SetupCommand extends Command {
     @Override
     public Integer call() {
         if (clean) {
-            reject("with --clean", "--kconfig", "--kernel", "--qemu", "--mirror", "--allow-expired");
+            reject("with --clean", "--kconfig");
+            reject("with --clean", FETCH_OPTIONS);
             BuildCache builds = new BuildCache(choice.cache().root());
             say("freed " + Directories.megabytes(builds.clean()) + " in "
                     + choice.cache().root());
@@ -71,13 +100,27 @@ final class SetupCommand extends Command {
         }
         String config = kconfig;
         if (config != null) {
-            reject("with --kconfig", "--cache", "--kernel", "--qemu", "--mirror", "--allow-expired");
+            reject("with --kconfig", "--cache");
+            reject("with --kconfig", FETCH_OPTIONS);
             return kconfig(config);
+        }
+        Path sources = tree;
+        if (sources != null && kernels.size() > 1) {
+            throw new BadInput("--tree: found " + kernels.size() + " versions, expected one --kernel");
+        }
+        if (sources != null && Files.exists(sources, LinkOption.NOFOLLOW_LINKS)) {
+            throw new BadInput("--tree " + sources + ": exists, expected the name of a new directory");
         }
         List<String> wanted = kernels.isEmpty() ? List.of("6.1", "6.12", "newest") : kernels;
         try (ProgressReporter meter = meter("setup")) {
-            new Setup(choice.cache(), mirror.mirror(), this::say, doing -> meter.at(doing, 0, 0), stop())
-                    .run(wanted, qemu);
+            Consumer<String> doing = what -> meter.at(what, 0, 0);
+            Setup setup = sandbox.apply(new Setup(choice.cache(), mirror.mirror(), this::say, doing, stop()));
+            (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
+            if (sources != null) {
+                String version = new SourceTrees(choice.cache(), mirror.mirror(), doing)
+                        .unpack(kernels.isEmpty() ? "6.12" : kernels.get(0), sources);
+                say("tree: Debian's Linux " + version + " is in " + sources);
+            }
         } catch (SetupException e) {
             throw new BadInput("setup: " + e.getMessage());
         }

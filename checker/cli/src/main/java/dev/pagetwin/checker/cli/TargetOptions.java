@@ -51,7 +51,13 @@ final class TargetOptions {
         } else {
             command.reject("without --kernel", "--modules");
             command.reject(
-                    "unless a kernel is booted", "--cache", "--append", "--mirror", "--allow-expired", "--fail-fast");
+                    "unless a kernel is booted",
+                    "--cache",
+                    "--append",
+                    "--mirror",
+                    "--allow-expired",
+                    "--no-sandbox",
+                    "--fail-fast");
         }
         if (design.tree() == null) {
             command.reject("unless --linux builds a kernel", LinuxChoice.OPTIONS);

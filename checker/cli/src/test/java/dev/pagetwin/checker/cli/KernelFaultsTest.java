@@ -63,6 +63,7 @@ class KernelFaultsTest {
                         Stream.of(
                                 "check",
                                 "--kernel=6.12",
+                                "--no-sandbox",
                                 "--cache=" + cache,
                                 "--out=" + out,
                                 "--counterexamples=" + regressions,
@@ -153,7 +154,8 @@ class KernelFaultsTest {
                         .contains("WARNING in made_up")
                         .doesNotContain("mmap"));
 
-        Ran shrunk = Ran.of("shrink", file, "--kernel=6.12", "--cache", cache, "--append=warn", "--out", out);
+        Ran shrunk = Ran.of(
+                "shrink", file, "--kernel=6.12", "--no-sandbox", "--cache", cache, "--append=warn", "--out", out);
         assertThat(shrunk.out()).contains("written to " + file).doesNotContain("mmap");
     }
 

@@ -97,7 +97,7 @@ abstract class KernelBenchmark extends Command {
         }
         return LineTable.of(
                 new Build(directory, Files.readString(root).strip(), Set.of(), List.of(), 0),
-                kernel.setup(cache.cache(), this, Progress.NONE).crossPrefix());
+                kernel.setup(cache.cache(), this, Progress.NONE).toolchain());
     }
 
     /** Writes a failure to the private directory. */

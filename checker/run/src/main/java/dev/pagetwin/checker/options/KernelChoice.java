@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.options;
 
+import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.target.BadInput;
 import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
@@ -15,6 +17,10 @@ public final class KernelChoice {
     private @Nullable Path directory;
 
     public KernelCache cache() {
-        return directory == null ? KernelCache.standard() : KernelCache.at(directory);
+        try {
+            return directory == null ? KernelCache.standard() : KernelCache.at(directory);
+        } catch (SetupException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
     }
 }

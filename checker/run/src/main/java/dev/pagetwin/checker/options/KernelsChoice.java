@@ -39,6 +39,9 @@ public final class KernelsChoice {
     @Mixin
     private MirrorChoice mirror = new MirrorChoice();
 
+    @Mixin
+    private SandboxChoice sandbox = new SandboxChoice();
+
     public boolean failFast() {
         return failFast;
     }
@@ -68,7 +71,7 @@ public final class KernelsChoice {
             command.err().println(line);
             command.err().flush();
         };
-        return new Setup(cache, mirror.mirror(), say, doing -> progress.at(doing, 0, 0), command.stop());
+        return sandbox.apply(new Setup(cache, mirror.mirror(), say, doing -> progress.at(doing, 0, 0), command.stop()));
     }
 
     public Mirror mirror() {

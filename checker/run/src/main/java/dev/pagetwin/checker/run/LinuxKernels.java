@@ -34,9 +34,13 @@ final class LinuxKernels {
                 request.config(),
                 request.debug(),
                 target.cache().root(),
-                target.setup().crossPrefix(),
+                target.setup().toolchain(),
                 context.progress(),
                 context.stop());
+    }
+
+    void compileChanged() {
+        builder.compileChanged(series);
     }
 
     Build build(Overlay version) {

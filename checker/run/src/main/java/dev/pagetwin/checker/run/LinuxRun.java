@@ -68,6 +68,9 @@ final class LinuxRun {
                 patches == 0
                         ? "none: testing the tree itself"
                         : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
+        if (patches > 0) {
+            kernels.compileChanged();
+        }
         Build base = null;
         BadInput broken = null;
         try {
@@ -144,7 +147,7 @@ final class LinuxRun {
 
     private PatchCoverage coverage() {
         context.progress().at("reading line numbers", 0, 0);
-        return PatchCoverage.of(request.tree(), series, patched, target.setup().crossPrefix());
+        return PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain());
     }
 
     private static boolean neverRan(CoverageReport report) {

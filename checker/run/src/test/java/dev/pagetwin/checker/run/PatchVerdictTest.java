@@ -3,6 +3,7 @@ package dev.pagetwin.checker.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fuzz.Bug;
@@ -142,7 +143,7 @@ class PatchVerdictTest {
     }
 
     private KernelFailures failures() {
-        VmConfig vm = new VmConfig(temp, temp, temp, temp, 96, 1, "", new BitSet());
+        VmConfig vm = new VmConfig(Sandbox.NONE, temp, temp, temp, temp, 96, 1, "", new BitSet());
         return new KernelFailures(
                 new KernelTarget(
                         vm,

@@ -142,6 +142,7 @@ class SparkCommandsTest {
         List<String> check = List.of(
                 "check",
                 "--kernel=6.12",
+                "--no-sandbox",
                 "--append=warn",
                 "--steps=4",
                 "--seed=1",

@@ -19,7 +19,7 @@ record Configurator(Make make, ConfigRequest request) {
 
     /** Switches the {@code added} options on if it can. Returns notes for the summary. */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        StringBuilder inputs = new StringBuilder(make.crossPrefix());
+        StringBuilder inputs = new StringBuilder(make.tools().prefix());
         files.forEach((path, digest) -> {
             if (Kconfig.isKconfig(path) || path.startsWith("scripts/") || path.equals("Makefile")) {
                 inputs.append(digest);
@@ -62,7 +62,7 @@ record Configurator(Make make, ConfigRequest request) {
         String text = request.text(extra);
         Path stamp = make.workspace().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(Digest.of(rules, text, StateFiles.read(file())))) {
-            Path input = request.full() ? file() : stamp.resolveSibling("fragment");
+            Path input = request.full() ? file() : make.workspace().fragment();
             StateFiles.write(input, text);
             make.configure(request.full() ? "olddefconfig" : "allnoconfig", input);
             StateFiles.write(stamp, Digest.of(rules, text, StateFiles.read(file())));

@@ -55,11 +55,20 @@ final class Snapshot {
 
     /** {@code index} is a directory that remembers this tree's digests between runs. */
     Snapshot(Path tree, Overlay overlay, Path index, BuildProgress progress) throws IOException {
+        this(tree, overlay, index, progress, list(tree, index));
+    }
+
+    private Snapshot(Path tree, Overlay overlay, Path index, BuildProgress progress, String listing) {
         this.tree = tree;
         this.overlay = overlay;
         this.index = index;
         this.progress = progress;
-        this.listing = list(tree, index);
+        this.listing = listing;
+    }
+
+    /** Another version, of the tree as it was at the same moment. */
+    Snapshot with(Overlay other) {
+        return new Snapshot(tree, other, index, progress, listing);
     }
 
     /** Lists a stamp and a path for each file. The stamp holds the ctime, which every edit changes. */

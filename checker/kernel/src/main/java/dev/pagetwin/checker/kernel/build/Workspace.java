@@ -5,13 +5,16 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.target.BadInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,13 +23,20 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** A private copy of the sources with its object directory. The caller holds its lock. */
+/**
+ * A private copy of the sources with its object directory. The caller holds its lock.
+ *
+ * <p>A build can run any command, and so can leave anything among its objects. While a series is built, the objects of
+ * the base are set aside where it cannot see them, and it works on a copy.
+ */
 record Workspace(Path directory) {
     /** These objects reach the kernel through a link step of their own. */
     private static final Pattern LINKED_APART = Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|version-timestamp");
 
     /** So many changed headers reach nearly every object. */
     private static final int MANY_HEADERS = 50;
+
+    private static final FileTime LONG_AGO = FileTime.from(Instant.parse("2000-01-01T00:00:00Z"));
 
     Path source() {
         return directory.resolve("source");
@@ -36,18 +46,105 @@ record Workspace(Path directory) {
         return directory.resolve("objects");
     }
 
+    Path precompiled() {
+        return directory.resolve("precompiled");
+    }
+
+    Path fragment() {
+        return directory.resolve("fragment");
+    }
+
+    /** The output of the last make. */
+    Path log() {
+        return directory.resolve(Files.exists(baseObjects()) ? "series.log" : "base.log");
+    }
+
+    private Path baseObjects() {
+        return directory.resolve("base-objects");
+    }
+
+    private boolean stamped(String name, String value) throws IOException {
+        return StateFiles.read(directory.resolve(name)).equals(value);
+    }
+
+    private void stamp(String name, String value) throws IOException {
+        StateFiles.write(directory.resolve(name), value);
+    }
+
+    /** Whether all objects of the base with this key are here. */
+    boolean hasBuilt(String base) throws IOException {
+        return stamped("base", base);
+    }
+
+    void built(String base) throws IOException {
+        stamp("base", base);
+    }
+
+    /** Switches to the objects of the base. They are dropped if other build rules made them. */
+    void useBaseObjects(String rules) throws IOException {
+        stamp("base", "");
+        stamp("lineage", "");
+        sanitize();
+        if (Files.exists(baseObjects())) {
+            Directories.delete(objects());
+            Files.move(baseObjects(), objects());
+        }
+        if (!stamped("rules", rules)) {
+            Directories.delete(objects());
+            stamp("rules", rules);
+        }
+    }
+
+    /** Switches to the objects of a series: those of the last one if it has this lineage, else a copy of the base's. */
+    void useSeriesObjects(String lineage, Snapshot base, String baseKey, BuildProgress progress) throws IOException {
+        sanitize();
+        if (stamped("lineage", lineage)) {
+            return;
+        }
+        stamp("lineage", "");
+        if (!Files.exists(baseObjects())) {
+            Files.move(objects(), baseObjects());
+        }
+        Directories.delete(objects());
+        if (hasBuilt(baseKey)) {
+            // What the last series had changed is put back. The objects of the base are not out of date for that.
+            sync(base, Set.of(), true, progress);
+        }
+        shell("cp -aT base-objects objects");
+        stamp("lineage", lineage);
+    }
+
+    /** Leaves only plain files and directories of a build, so that we follow no link of its making out of the sandbox. */
+    void sanitize() {
+        shell("for d in objects precompiled; do"
+                + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
+    }
+
+    private void shell(String script) {
+        Subprocess.Result result =
+                new Subprocess("sh", "-ec", script).in(directory).run(directory, Duration.ofMinutes(30));
+        if (!result.well()) {
+            throw new SetupException(directory + ": " + result.complaint());
+        }
+    }
+
     /**
      * Rewrites the files that differ, and returns their paths. Copies, since hard links would let the user's edits into
-     * a running build. A file that joins {@code strict} is rewritten too, so that make compiles it again.
+     * a running build. A file that joins or leaves {@code strict} is rewritten too, so that make compiles it again.
      */
     Set<String> sync(Snapshot snapshot, Set<String> strict, BuildProgress progress) throws IOException {
+        return sync(snapshot, strict, false, progress);
+    }
+
+    private Set<String> sync(Snapshot snapshot, Set<String> strict, boolean backdate, BuildProgress progress)
+            throws IOException {
         Path manifest = directory.resolve("manifest");
         Map<String, String> present = StateFiles.readMap(manifest);
         Map<String, String> wanted = new HashMap<>(snapshot.files());
         strict.forEach(path -> wanted.computeIfPresent(path, (key, digest) -> digest + " strict"));
         TreeSet<String> differing = new TreeSet<>();
         wanted.forEach((path, digest) -> {
-            if (!present.getOrDefault(path, "").startsWith(digest)) {
+            if (!digest.equals(present.get(path))) {
                 differing.add(path);
             }
         });
@@ -71,6 +168,9 @@ record Workspace(Path directory) {
                     Files.createDirectories(Directories.parent(inside(path)));
                 }
                 write(file, snapshot.read(path));
+                if (backdate && !Files.isSymbolicLink(file)) {
+                    Files.setLastModifiedTime(file, LONG_AGO);
+                }
             }
         }
         StateFiles.writeMap(manifest, wanted);
@@ -126,8 +226,8 @@ record Workspace(Path directory) {
     }
 
     /** The sources that kbuild recorded for this kernel. Objects left by other versions do not count. */
-    Set<String> inputs(String crossPrefix) throws IOException {
-        Set<String> linked = linked(crossPrefix);
+    Set<String> inputs(Toolchain tools) throws IOException {
+        Set<String> linked = linked(tools);
         String root = source() + "/";
         Set<String> lines = new HashSet<>();
         for (Path file : Directories.files(objects())) {
@@ -146,7 +246,7 @@ record Workspace(Path directory) {
         Set<String> inputs = new TreeSet<>();
         for (String line : lines) {
             for (String word : line.split(" ")) {
-                if (word.startsWith(root)) {
+                if (word.startsWith(root) && Path.of(word).normalize().startsWith(source())) {
                     inputs.add(source().relativize(Path.of(word).normalize()).toString());
                 }
             }
@@ -154,13 +254,11 @@ record Workspace(Path directory) {
         return inputs;
     }
 
-    private Set<String> linked(String crossPrefix) {
+    private Set<String> linked(Toolchain tools) {
         Set<String> linked = new HashSet<>();
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {
             if (archive.equals("vmlinux.a") || Files.exists(objects().resolve(archive))) {
-                Subprocess.Result result = new Subprocess(crossPrefix + "ar", "t", archive)
-                        .in(objects())
-                        .run(directory, Duration.ofMinutes(5));
+                Subprocess.Result result = tools.run(objects(), "ar", "t", archive);
                 if (!result.well()) {
                     throw new SetupException(objects().resolve(archive) + ": cannot be read, " + result.complaint());
                 }

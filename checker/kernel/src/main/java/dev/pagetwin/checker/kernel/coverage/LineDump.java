@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,20 +38,20 @@ final class LineDump {
         this.build = build;
     }
 
-    static Map<String, List<Long>> read(Build build, String crossPrefix) throws IOException {
+    static Map<String, List<Long>> read(Build build, Toolchain tools) throws IOException {
         LineDump dump = new LineDump(build);
         Path text = Files.createTempFile(build.directory(), "dump", null);
         try {
-            Subprocess.Result result = new Subprocess(
-                            "sh",
-                            "-c",
-                            "exec \"$0\" -W --debug-dump=decodedline \"$1\" >\"$2\"",
-                            crossPrefix + "readelf",
-                            build.vmlinux().toString(),
-                            text.toString())
-                    .run(build.directory(), Duration.ofMinutes(10));
+            List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
+            command.addAll(tools.command(
+                    build.directory(),
+                    "readelf",
+                    "-W",
+                    "--debug-dump=decodedline",
+                    build.vmlinux().toString()));
+            Subprocess.Result result = new Subprocess(command).run(build.directory(), Duration.ofMinutes(10));
             if (!result.well()) {
-                throw new SetupException(crossPrefix + "readelf: " + result.complaint());
+                throw new SetupException(tools.prefix() + "readelf: " + result.complaint());
             }
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::accept);

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.coverage;
 
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -30,18 +31,18 @@ public final class LineTable {
     }
 
     /** The table of these files, relative to the tree. */
-    public static LineTable of(Build build, String crossPrefix, Set<String> paths) {
-        LineTable table = of(build, crossPrefix);
+    public static LineTable of(Build build, Toolchain tools, Set<String> paths) {
+        LineTable table = of(build, tools);
         table.files.keySet().removeIf(path -> !paths.contains(path));
         return table;
     }
 
     /** The table of the whole kernel. It is decoded once, and cached in the build's directory. */
-    public static LineTable of(Build build, String crossPrefix) {
+    public static LineTable of(Build build, Toolchain tools) {
         Path cache = build.directory().resolve("lines-1");
         try {
             if (!Files.exists(cache)) {
-                write(cache, LineDump.read(build, crossPrefix));
+                write(cache, LineDump.read(build, tools));
             }
             return read(cache);
         } catch (IOException e) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.coverage;
 
 import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,9 +34,9 @@ public final class PatchCoverage {
     }
 
     /** {@code tree} is the user's tree, in which the uses of changed macros and variables are looked up. */
-    public static PatchCoverage of(Path tree, Series series, Build patched, String crossPrefix) {
+    public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools) {
         PatchCoverage coverage =
-                new PatchCoverage(new PatchedTree(tree, series, patched), LineTable.of(patched, crossPrefix));
+                new PatchCoverage(new PatchedTree(tree, series, patched), LineTable.of(patched, tools));
         for (Series.FileChange change : series.changes()) {
             boolean built = patched.inputs().contains(change.path());
             if (!built && NOT_KERNEL.matcher(change.path()).matches()) {

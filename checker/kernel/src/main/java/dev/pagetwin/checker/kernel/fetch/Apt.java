@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -271,6 +272,30 @@ final class Apt {
                     + mirror.sites(directory).main() + ": cannot be fetched, " + said.complaint());
         }
         return packages;
+    }
+
+    /** Fills a directory from unpacked packages. */
+    @FunctionalInterface
+    interface Installer {
+        void install(Path unpacked, Path to) throws IOException;
+    }
+
+    /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
+    FetchedPackages install(List<String> names, Path target, Path scratch, Installer installer) {
+        List<Wanted> wanted = closure(names);
+        // Progress names the first package.
+        wanted.sort(Comparator.comparing(one -> !one.name().equals(names.get(0))));
+        FetchedPackages[] fetched = new FetchedPackages[1];
+        Directories.beside(scratch, work -> {
+            List<Path> files = download(wanted, work);
+            fetched[0] = FetchedPackages.of(names.get(0), wanted, files, suite.word());
+            unpack(files, work.resolve("root"), scratch);
+            Directories.whole(target, to -> {
+                installer.install(work.resolve("root"), to);
+                note(wanted, suite.word(), to.resolve("packages"));
+            });
+        });
+        return fetched[0];
     }
 
     /** The download size in bytes. apt prints one line per file: URL, name, size and hash. */

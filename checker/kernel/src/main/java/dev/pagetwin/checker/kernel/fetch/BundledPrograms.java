@@ -93,6 +93,15 @@ final class BundledPrograms {
         Files.copy(from.toRealPath(), to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     }
 
+    /** Writes the script that starts a program which {@link #take} has copied. {@code $here} is its directory. */
+    static void launcher(Path directory, String program, String options) throws IOException {
+        script(
+                directory.resolve(program),
+                "here=\"${0%/*}\"",
+                "exec \"$here/lib/ld.so\" --library-path \"$here/lib\" \"$here/bin/" + program + "\"" + options
+                        + " \"$@\"");
+    }
+
     /** Writes a wrapper script. It should use {@code exec}, so that the program keeps the script's PID. */
     static void script(Path file, String... lines) throws IOException {
         String text = "#!/bin/sh\n" + String.join("\n", lines) + "\n";

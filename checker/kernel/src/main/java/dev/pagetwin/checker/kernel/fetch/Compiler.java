@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import java.io.IOException;
@@ -11,73 +13,68 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A C compiler for arm64: the user's if there is one, else Debian's in the cache. */
+/** Fetches and tries a C compiler for arm64, and compiles pagetwin's own C programs. */
 final class Compiler {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final List<String> OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
-    private static final String TRIAL = "void _start(void) { asm(\".arch armv8.5-a+memtag; ldg x0, [x0]\"); }\n";
+
+    /** Each tool as kbuild, the executor's build and coverage use it. The arguments: prefix, flags, options. */
+    private static final String TRIAL = """
+            echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
+            echo nop >other.S
+            "$0"gcc $2 -o executor trial.c
+            "$0"gcc -O2 $1 -c trial.c
+            "$0"gcc -g -pipe -c other.S
+            "$0"ar crT all.a trial.o other.o
+            "$0"ld -o vmlinux --whole-archive all.a
+            "$0"objcopy -O binary vmlinux Image
+            "$0"strip executor
+            "$0"objdump -h vmlinux >sections
+            "$0"nm vmlinux | grep -q _start
+            "$0"addr2line -e vmlinux 0 >line
+            "$0"readelf -W --debug-dump=decodedline vmlinux | grep -q trial.c
+            """;
+
     private static final String TRIPLET = "aarch64-linux-gnu-";
     private static final List<String> BINUTILS =
             List.of("ar", "as", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
 
     /** Directories in Debian's compiler packages that compiling C does not need. */
-    private static final List<String> UNNEEDED = List.of("etc", "var", "usr/share", "usr/sbin", "usr/games");
+    private static final List<String> UNNEEDED = List.of("usr/share", "usr/sbin", "usr/games");
 
-    private final String prefix;
+    private Compiler() {}
 
-    private Compiler(String prefix) {
-        this.prefix = prefix;
+    /** The cross compilers on PATH, and on arm64 the native one. */
+    static List<Path> onPath() {
+        boolean arm64 = System.getProperty("os.arch", "").equals("aarch64");
+        return Setup.onPath(arm64 ? List.of(TRIPLET + "gcc", "gcc") : List.of(TRIPLET + "gcc"));
     }
 
-    /** A host or cached compiler that can link a static executable, or null. */
-    static @Nullable Compiler find(Path directory, Path scratch) {
-        List<String> names = new ArrayList<>(List.of("aarch64-linux-gnu-gcc"));
-        if (System.getProperty("os.arch", "").equals("aarch64")) {
-            names.add("gcc");
-        }
-        List<Compiler> candidates = new ArrayList<>();
-        for (String name : names) {
-            Path program = Subprocess.onPath(name);
-            if (program != null) {
-                candidates.add(new Compiler(program.toString().replaceFirst("gcc$", "")));
+    /** The gcc that {@link #fetch} leaves in a directory. */
+    static Path in(Path directory) {
+        return directory.resolve("tools").resolve(TRIPLET + "gcc");
+    }
+
+    /** Throws {@link SetupException} unless this gcc and the binutils beside it work in the sandbox. */
+    static Toolchain trial(Path gcc, Sandbox sandbox, Path scratch) {
+        String prefix = gcc.toString().replaceFirst("gcc$", "");
+        Directories.beside(scratch, directory -> {
+            List<String> command = List.of("sh", "-ec", TRIAL, prefix, Toolchain.FLAGS, String.join(" ", OPTIONS));
+            Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(command))
+                    .in(directory)
+                    .run(scratch, LIMIT);
+            if (!result.well()) {
+                throw new SetupException(gcc + ": cannot build a kernel, " + result.complaint());
             }
-        }
-        if (Files.isDirectory(directory)) {
-            candidates.add(in(directory));
-        }
-        return candidates.stream().filter(one -> one.works(scratch)).findFirst().orElse(null);
-    }
-
-    /** The cached compiler unpacked in this directory. */
-    static Compiler in(Path directory) {
-        return new Compiler(directory.resolve("tools").resolve(TRIPLET).toString());
-    }
-
-    /** What precedes {@code gcc}, {@code ld} and the other tools in their paths. */
-    String prefix() {
-        return prefix;
-    }
-
-    private void attempt(Path scratch) {
-        Directories.beside(
-                scratch, directory -> compile(Map.of("trial.c", TRIAL), directory.resolve("trial"), scratch));
-    }
-
-    private boolean works(Path scratch) {
-        try {
-            attempt(scratch);
-            return true;
-        } catch (SetupException e) {
-            return false;
-        }
+        });
+        return new Toolchain(prefix, sandbox);
     }
 
     /** Compiles sources (file name to text) into an executable without a C library. */
-    void compile(Map<String, String> sources, Path program, Path scratch) {
-        compile(prefix + "gcc", OPTIONS, sources, program, scratch);
+    static void compile(Toolchain tools, Map<String, String> sources, Path program, Path scratch) {
+        compile(tools.prefix() + "gcc", OPTIONS, sources, program, scratch);
     }
 
     static void compile(String compiler, List<String> options, Map<String, String> sources, Path output, Path scratch) {
@@ -99,25 +96,16 @@ final class Compiler {
             }
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
+            Checksums.record(output);
         });
     }
 
     /** Downloads and unpacks Debian's cross compiler and its dependencies. */
     static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {
-        List<Apt.Wanted> wanted = apt.closure(List.of("gcc-aarch64-linux-gnu"));
-        FetchedPackages[] fetched = new FetchedPackages[1];
-        Directories.beside(scratch, unpacked -> {
-            List<Path> files = apt.download(wanted, unpacked);
-            fetched[0] = FetchedPackages.of(
-                    "gcc-aarch64-linux-gnu", wanted, files, apt.suite().word());
-            Directories.whole(directory, root -> {
-                Apt.unpack(files, root, scratch);
-                keep(root);
-                in(root).attempt(scratch);
-                Apt.note(wanted, apt.suite().word(), root.resolve("packages"));
-            });
+        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, scratch, (root, to) -> {
+            Files.move(root.resolve("usr"), to.resolve("usr"));
+            keep(to);
         });
-        return fetched[0];
     }
 
     private static void keep(Path root) throws IOException {
@@ -129,27 +117,32 @@ final class Compiler {
                 Files.delete(file);
             }
         }
-        Path start = Files.createDirectories(root.resolve("start"));
-        // Apart from start: gcc looks there for its assembler, and the loader cannot run a script.
         Path tools = Files.createDirectories(root.resolve("tools"));
         for (String tool : BINUTILS) {
-            wrap(root, tool, "", tools.resolve(TRIPLET + tool));
+            wrap(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
         }
-        wrap(root, "ld", "", start.resolve("ld"));
+        // gcc finds each program that it starts by -B. Its -wrapper would reach only the first one of a pipeline.
+        Path start = Files.createDirectories(root.resolve("start"));
+        for (Path file : Directories.files(root.resolve("usr"))) {
+            String name = Directories.name(file).replace(TRIPLET, "");
+            if (name.matches("cc1|collect2|as|ld")) {
+                wrap(root, file, "", start.resolve(name));
+            }
+        }
         wrap(
                 root,
-                "gcc",
-                " -wrapper \"$loader,--library-path,${loader%/*}\" -B\"$root/start\" --sysroot=\"$root/start\"",
-                tools.resolve(TRIPLET + "gcc"));
+                root.resolve("usr/bin/" + TRIPLET + "gcc"),
+                " -B\"$root/start\" --sysroot=\"$root/start\"",
+                in(root));
     }
 
-    /** Writes a script that runs a tool with the bundled libraries, wherever the cache is moved. */
-    private static void wrap(Path root, String tool, String options, Path script) throws IOException {
+    /** Writes a script that runs a program with the bundled libraries, wherever the cache is moved. */
+    private static void wrap(Path root, Path program, String options, Path script) throws IOException {
         BundledPrograms.script(
                 script,
                 "root=\"${0%/*}/..\"",
                 "loader=\"$root/" + root.relativize(new BundledPrograms(root).loader()) + "\"",
-                "exec \"$loader\" --library-path \"${loader%/*}\" \"$root/usr/bin/" + TRIPLET + tool + "\"" + options
+                "exec \"$loader\" --library-path \"${loader%/*}\" \"$root/" + root.relativize(program) + "\"" + options
                         + " \"$@\"");
     }
 }

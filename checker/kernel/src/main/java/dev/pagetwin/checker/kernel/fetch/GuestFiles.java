@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.fetch;
 
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
@@ -17,7 +18,7 @@ import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds the QEMU plugin, the executor and the initramfs. Each is cached under a hash of its inputs. */
+/** Builds the QEMU plugin, the executor and the initramfs. Each is cached under a hash of its inputs, and made again if damaged. */
 record GuestFiles(KernelCache cache) {
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     private static final String MKE2FS_OPTIONS =
@@ -25,7 +26,7 @@ record GuestFiles(KernelCache cache) {
 
     Path plugin() {
         Path plugin = path("plugin");
-        if (!Files.exists(plugin)) {
+        if (!Checksums.intact(plugin)) {
             if (Subprocess.onPath("cc") == null) {
                 throw new SetupException(
                         "found no cc on PATH to compile the QEMU plugin; install gcc and libc6-dev (Fedora, Arch: gcc)");
@@ -35,10 +36,10 @@ record GuestFiles(KernelCache cache) {
         return plugin;
     }
 
-    Path executor(Supplier<Compiler> compiler) {
+    Path executor(Supplier<Toolchain> tools) {
         Path executor = path("executor");
-        if (!Files.exists(executor)) {
-            compiler.get().compile(sources("executor"), executor, cache.scratch());
+        if (!Checksums.intact(executor)) {
+            Compiler.compile(tools.get(), sources("executor"), executor, cache.scratch());
         }
         return executor;
     }
@@ -64,7 +65,7 @@ record GuestFiles(KernelCache cache) {
             Path mke2fs = mke2fs();
             Path initramfs = file("initramfs-" + Sources.hash(List.copyOf(members.values()))
                     + (mke2fs == null ? "" : "-" + Integer.toHexString(MKE2FS_OPTIONS.hashCode())));
-            if (!Files.exists(initramfs)) {
+            if (!Checksums.intact(initramfs)) {
                 Cpio archive = new Cpio();
                 for (Map.Entry<String, Path> member : members.entrySet()) {
                     archive.file(member.getKey(), Files.readAllBytes(member.getValue()));
@@ -73,6 +74,7 @@ record GuestFiles(KernelCache cache) {
                     Directories.beside(cache.scratch(), work -> archive.file("disk.img", disk(mke2fs, work)));
                 }
                 AtomicFile.write(initramfs, archive.end());
+                Checksums.record(initramfs);
             }
             return initramfs;
         } catch (IOException e) {

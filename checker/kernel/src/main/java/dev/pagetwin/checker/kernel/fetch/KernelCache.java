@@ -95,6 +95,10 @@ public final class KernelCache {
         return root.resolve("cross");
     }
 
+    Path bubblewrapDirectory() {
+        return root.resolve("bubblewrap");
+    }
+
     Path qemuDirectory() {
         return root.resolve("qemu");
     }

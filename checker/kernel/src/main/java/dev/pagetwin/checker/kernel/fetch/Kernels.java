@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import java.io.IOException;
@@ -59,6 +60,7 @@ final class Kernels {
             Directories.whole(cache.directoryOf(found.name()), to -> {
                 keep(root, found.release(), to);
                 Apt.note(found.parts(), archive, to.resolve("packages"));
+                Checksums.record(to);
             });
         });
         return fetched[0];

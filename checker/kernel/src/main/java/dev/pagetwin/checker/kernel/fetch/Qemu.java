@@ -3,10 +3,15 @@ package dev.pagetwin.checker.kernel.fetch;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +23,14 @@ final class Qemu {
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
+    static final String TRIAL_IMAGE = "trial-image";
+
+    /** The hypercall, which makes the plugin look for registers and memory, and PSCI's SYSTEM_OFF. */
+    private static final List<Integer> TRIAL = List.of(
+            Protocol.HYPERCALL,
+            0x52800100 /* mov w0, 8 */,
+            0x72b08000 /* movk w0, 0x8400, lsl 16 */,
+            0xd4000002 /* hvc 0 */);
 
     private Qemu() {}
 
@@ -39,12 +52,21 @@ final class Qemu {
         return version;
     }
 
-    static boolean usable(Path program, Path scratch) {
-        try {
-            version(program, scratch);
-            return true;
-        } catch (SetupException e) {
-            return false;
+    /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
+    static void trial(VmConfig vm, Path scratch) throws IOException {
+        version(vm.qemu(), scratch);
+        Files.write(vm.initramfs(), new byte[Integer.BYTES]);
+        ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        TRIAL.forEach(code::putInt);
+        Files.write(vm.image(), code.array());
+        // The plugin reads the marks, and reports its coverage when QEMU ends.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
+        command.addAll(vm.confinedCommand());
+        // QEMU opens the console by name, and here stderr is a file outside the sandbox.
+        command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
+        Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
+        if (!result.well() || result.out().isEmpty()) {
+            throw new SetupException(vm.qemu() + ": does not run the plugin, " + result.complaint());
         }
     }
 
@@ -58,41 +80,18 @@ final class Qemu {
         return matcher.group().replaceFirst("version ", "");
     }
 
-    /** Installs a wrapper script for the user's QEMU in the cache. */
+    /** Makes the user's QEMU the cached one. */
     static void use(Path program, Path directory) {
-        Directories.whole(directory, temporary -> {
-            BundledPrograms.script(
-                    temporary.resolve(PROGRAM), "exec " + BundledPrograms.quoted(program.toString()) + " \"$@\"");
-            Files.writeString(temporary.resolve("packages"), "the user's " + program + "\n");
-        });
+        Directories.whole(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
 
     /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
     static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {
-        List<Apt.Wanted> wanted = apt.closure(List.of("qemu-system-arm", "xz-utils"));
-        FetchedPackages[] fetched = new FetchedPackages[1];
-        Directories.beside(scratch, unpacked -> {
-            Path packages = Files.createDirectories(unpacked.resolve("packages"));
-            Path root = Files.createDirectories(unpacked.resolve("root"));
-            List<Path> files = apt.download(wanted, packages);
-            fetched[0] = FetchedPackages.of(
-                    "qemu-system-arm", wanted, files, apt.suite().word());
-            Apt.unpack(files, root, scratch);
-            Directories.whole(
-                    directory,
-                    temporary -> keep(root, temporary, wanted, apt.suite().word(), scratch));
+        return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, scratch, (root, to) -> {
+            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to, scratch);
+            BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
+            BundledPrograms.launcher(to, PROGRAM, " -L \"$here/share\"");
+            BundledPrograms.launcher(to, "xz", "");
         });
-        return fetched[0];
-    }
-
-    private static void keep(Path root, Path to, List<Apt.Wanted> wanted, String archive, Path scratch)
-            throws IOException {
-        new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to, scratch);
-        BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
-        String start = "exec \"$here/lib/ld.so\" --library-path \"$here/lib\" \"$here/bin/";
-        BundledPrograms.script(
-                to.resolve(PROGRAM), "here=\"${0%/*}\"", start + PROGRAM + "\" -L \"$here/share\" \"$@\"");
-        BundledPrograms.script(to.resolve("xz"), "here=\"${0%/*}\"", start + "xz\" \"$@\"");
-        Apt.note(wanted, archive, to.resolve("packages"));
     }
 }

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
@@ -14,11 +16,12 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -32,8 +35,15 @@ public final class Setup {
     private final Mirror mirror;
     private final Consumer<String> say;
     private final Consumer<String> doing;
-    private final Map<Suite, Apt> apts = new EnumMap<>(Suite.class);
+    private final Map<String, Apt> apts = new HashMap<>();
     private final List<FetchedPackages> fetched = new ArrayList<>();
+    private boolean usesPath = true;
+    private @Nullable Sandbox sandbox;
+    private @Nullable Emulator emulator;
+    private @Nullable Toolchain toolchain;
+
+    /** A QEMU that has passed its trial, and the sandbox in which it did. */
+    private record Emulator(Path program, Sandbox sandbox) {}
 
     /**
      * @param say receives one line per item fetched or built
@@ -48,6 +58,18 @@ public final class Setup {
         this.doing = doing;
     }
 
+    /** From now on, builds and guests are not confined. */
+    public Setup withoutSandbox() {
+        sandbox = Sandbox.NONE;
+        return this;
+    }
+
+    /** From now on, QEMU, the cross compiler and bubblewrap are fetched even if PATH has them. */
+    public Setup ignoringPath() {
+        usesPath = false;
+        return this;
+    }
+
     /**
      * Fills the cache, or throws {@link SetupException}.
      *
@@ -59,16 +81,18 @@ public final class Setup {
                 kernels.stream().map(KernelVersion::of).distinct().toList();
         locked(() -> {
             if (qemu != null) {
-                Qemu.version(qemu.toAbsolutePath(), cache.scratch());
+                tryQemu(qemu.toAbsolutePath());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
-            Path program = qemu();
+            Path program = qemu().program();
             for (KernelVersion flavour : flavours) {
                 KernelImage image = kernel(flavour);
-                configure(program, image, DEFAULT_MEGABYTES);
+                configure(image, DEFAULT_MEGABYTES);
                 say.accept("kernel " + image.name() + ": " + image.release() + " is ready");
             }
             say.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
+            say.accept("compiler: " + compiler().prefix() + "gcc");
+            say.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
             return program;
         });
         total();
@@ -83,25 +107,29 @@ public final class Setup {
             if (BuiltKernel.names(kernel)) {
                 KernelImage own =
                         new BuiltKernel(cache).at(Path.of(kernel), modules).image();
-                return new Prepared(own, configure(qemu(), own, DEFAULT_MEGABYTES));
+                return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
             }
             KernelVersion version = KernelVersion.of(kernel);
             // A fetched QEMU brings the xz that unpacks the modules.
-            Path qemu = qemu();
+            qemu();
             KernelImage stock = kernel(version);
-            return new Prepared(stock, configure(qemu, stock, DEFAULT_MEGABYTES));
+            return new Prepared(stock, configure(stock, DEFAULT_MEGABYTES));
         });
     }
 
     /** The guest for an image, with this much memory in each NUMA node. Its module directory need not exist. */
     public VmConfig vm(KernelImage image, int megabytes) {
-        return locked(() -> configure(qemu(), image, megabytes));
+        return locked(() -> configure(image, megabytes));
     }
 
     /** A guest of another machine, with local copies of its files, and this machine's QEMU and plugin. */
     public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+        if (!vm.sandbox().confines()) {
+            withoutSandbox();
+        }
         return locked(() -> new VmConfig(
-                qemu(),
+                qemu().sandbox(),
+                qemu().program(),
                 new GuestFiles(cache).plugin(),
                 image,
                 initramfs,
@@ -111,15 +139,16 @@ public final class Setup {
                 vm.marks()));
     }
 
-    /** The value for kbuild's {@code CROSS_COMPILE}. */
-    public String crossPrefix() {
-        return locked(() -> compiler().prefix());
+    /** The tools that build a kernel. */
+    public Toolchain toolchain() {
+        return locked(this::compiler);
     }
 
-    private VmConfig configure(Path qemu, KernelImage image, int megabytes) {
+    private VmConfig configure(KernelImage image, int megabytes) {
         GuestFiles files = new GuestFiles(cache);
         return new VmConfig(
-                qemu,
+                qemu().sandbox(),
+                qemu().program(),
                 files.plugin(),
                 image.image(),
                 files.initramfs(files.executor(this::compiler), image.modules()),
@@ -173,12 +202,9 @@ public final class Setup {
 
     private Apt apt(Suite suite, String architecture) {
         Apt.check(mirror);
-        return new Apt(
-                cache.root().resolve("apt").resolve(suite.word() + "-" + architecture),
-                suite,
-                architecture,
-                mirror,
-                doing);
+        return apts.computeIfAbsent(
+                suite.word() + "-" + architecture,
+                name -> new Apt(cache.root().resolve("apt").resolve(name), suite, architecture, mirror, doing));
     }
 
     private Apt hosts() {
@@ -186,29 +212,113 @@ public final class Setup {
         return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
     }
 
-    /** The cache has a QEMU only if the user chose one, or the one on PATH would not do. */
-    private Path qemu() {
-        Path cached = cache.qemuDirectory().resolve(Qemu.PROGRAM);
-        if (!Files.isExecutable(cached)) {
-            Path host = Subprocess.onPath(Qemu.PROGRAM);
-            if (host != null && Qemu.usable(host, cache.scratch())) {
-                return host;
+    static List<Path> onPath(List<String> names) {
+        List<Path> programs = new ArrayList<>();
+        for (String name : names) {
+            Path program = Subprocess.onPath(name);
+            if (program != null) {
+                programs.add(program);
             }
-            told("QEMU", Qemu.fetch(hosts(), cache.qemuDirectory(), cache.scratch()));
         }
-        return cached;
+        return programs;
     }
 
-    private Compiler compiler() {
-        Compiler compiler = Compiler.find(cache.compilerDirectory(), cache.scratch());
-        if (compiler == null) {
-            told("compiler", Compiler.fetch(hosts(), cache.compilerDirectory(), cache.scratch()));
-            compiler = Compiler.find(cache.compilerDirectory(), cache.scratch());
+    /**
+     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache has
+     * one only if the user chose it, or those on PATH would not do.
+     */
+    private <T> T choose(
+            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<FetchedPackages> fetch) {
+        List<Path> candidates = Files.exists(cached) ? List.of(cached) : usesPath ? onPath : List.of();
+        for (Path program : candidates) {
+            try {
+                return trial.apply(program);
+            } catch (SetupException e) {
+                // Ctrl-C also ends a trial, which says nothing about the program.
+                if (stop.requested()) {
+                    throw e;
+                }
+                say.accept(name + ": passing over " + e.getMessage());
+            }
         }
-        if (compiler == null) {
-            throw new SetupException(cache.compilerDirectory() + ": the cached compiler cannot build a program");
+        told(name, fetch.get());
+        return trial.apply(cached);
+    }
+
+    private Sandbox sandbox() {
+        if (sandbox != null) {
+            return sandbox;
         }
-        return compiler;
+        Path directory = cache.bubblewrapDirectory();
+        try {
+            sandbox = choose(
+                    "sandbox",
+                    directory.resolve(Bubblewrap.PROGRAM),
+                    onPath(List.of(Bubblewrap.PROGRAM)),
+                    program -> Bubblewrap.trial(program, cache.scratch()),
+                    () -> Bubblewrap.fetch(hosts(), directory, cache.scratch()));
+            return sandbox;
+        } catch (SetupException e) {
+            throw new SetupException(
+                    "no sandbox can be made: " + e.getMessage()
+                            + "; if you trust the code under test, give --no-sandbox",
+                    e);
+        }
+    }
+
+    /** A sandbox in which this program runs. {@code bundle} is the directory that it is in if it was fetched. */
+    private Sandbox sandboxFor(Path program, Path bundle) {
+        return program.startsWith(bundle) && !Files.isSymbolicLink(program)
+                ? sandbox().reading(bundle)
+                : sandbox().running(program);
+    }
+
+    private Emulator qemu() {
+        if (emulator == null) {
+            // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
+            sandbox();
+            new GuestFiles(cache).plugin();
+            emulator = choose(
+                    "QEMU",
+                    cache.qemuDirectory().resolve(Qemu.PROGRAM),
+                    onPath(List.of(Qemu.PROGRAM)),
+                    this::tryQemu,
+                    () -> Qemu.fetch(hosts(), cache.qemuDirectory(), cache.scratch()));
+        }
+        return emulator;
+    }
+
+    private Emulator tryQemu(Path program) {
+        Sandbox confined = sandboxFor(program, cache.qemuDirectory());
+        Directories.beside(
+                cache.scratch(),
+                work -> Qemu.trial(
+                        new VmConfig(
+                                confined,
+                                program,
+                                new GuestFiles(cache).plugin(),
+                                work.resolve(Qemu.TRIAL_IMAGE),
+                                work.resolve("initramfs"),
+                                DEFAULT_MEGABYTES,
+                                1,
+                                "",
+                                new BitSet()),
+                        work));
+        return new Emulator(program, confined);
+    }
+
+    private Toolchain compiler() {
+        if (toolchain == null) {
+            sandbox();
+            Path directory = cache.compilerDirectory();
+            toolchain = choose(
+                    "compiler",
+                    Compiler.in(directory),
+                    Compiler.onPath(),
+                    gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
+                    () -> Compiler.fetch(hosts(), directory, cache.scratch()));
+        }
+        return toolchain;
     }
 
     private KernelImage kernel(KernelVersion flavour) {
@@ -216,12 +326,13 @@ public final class Setup {
             boolean marked = Files.exists(cache.directoryOf(image.name()).resolve("newest"));
             String name = flavour.version() + flavour.pages();
             if (image.name().equals(name) || flavour.newest() && flavour.pages().isEmpty() && marked) {
-
-                return image;
+                if (Checksums.intact(cache.directoryOf(image.name()))) {
+                    return image;
+                }
+                say.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
             }
         }
-        Kernels kernels =
-                new Kernels(cache, suite -> apts.computeIfAbsent(suite, one -> apt(one, "arm64")), cache.scratch());
+        Kernels kernels = new Kernels(cache, suite -> apt(suite, "arm64"), cache.scratch());
         Kernels.Found found = kernels.find(flavour);
         told("kernel " + found.name(), kernels.fetch(found));
         if (flavour.newest()) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Fetches the tag and page table sources of Debian's kernels into the cache. These files are GPL-2.0. */
+/** Fetches the sources of Debian's kernels. These files are GPL-2.0. */
 public final class SourceTrees {
     private static final Pattern PACKAGE = Pattern.compile("linux-source-\\d.*");
     private static final Duration LIMIT = Duration.ofMinutes(15);
@@ -35,40 +35,49 @@ public final class SourceTrees {
         this.say = say;
     }
 
-    /** The source tree for a version such as {@code 6.12} or {@code newest}, fetched unless cached. */
+    /** The tag and page table sources of a version such as {@code 6.12} or {@code newest}, fetched unless cached. */
     public Path tree(String version) {
-        KernelVersion flavour = KernelVersion.of(version);
-        Path trees = cache.root().resolve("sources");
-        Path tree = trees.resolve(flavour.version());
+        Path tree = cache.root()
+                .resolve("sources")
+                .resolve(KernelVersion.of(version).version());
         if (!Files.isDirectory(tree)) {
-            Apt.check(mirror);
-            Directories.beside(trees.resolve(".scratch"), work -> {
-                KernelVersion.Offer offer = flavour.offer(
-                        suite -> new Apt(work.resolve(suite.word()), suite, Apt.host(work), mirror, say), PACKAGE);
-                if (offer == null) {
-                    throw new SetupException(
-                            "sources of Linux " + version + ": Debian has none, " + KernelVersion.EXPECTED);
-                }
-                fetch(offer.apt(), offer.offered(), work, tree);
-            });
+            fetch(version, KEPT, tree);
         }
         return tree;
     }
 
-    private void fetch(Apt apt, Apt.Wanted one, Path work, Path tree) {
-        Path packages = work.resolve("packages");
-        Directories.whole(packages, to -> {
-            Apt.unpack(apt.download(List.of(one), to), to, work);
-        });
-        Path archive = packages.resolve("usr/src").resolve(one.name() + ".tar.xz");
-        Directories.whole(tree, to -> {
-            List<String> command = new ArrayList<>(
-                    List.of("tar", "--strip-components=1", "-I", cache.xz().toString(), "-xf", archive.toString()));
-            KEPT.forEach(directory -> command.add(one.name() + "/" + directory));
-            Subprocess.Result said = new Subprocess(command).in(to).run(work, LIMIT);
-            if (!said.well()) {
-                throw new SetupException(archive + ": cannot be unpacked, " + said.complaint());
+    /** Unpacks a whole tree as a new directory, and returns the version of its package. */
+    public String unpack(String version, Path tree) {
+        return fetch(version, List.of(""), tree);
+    }
+
+    private String fetch(String version, List<String> directories, Path tree) {
+        Apt.check(mirror);
+        String[] found = new String[1];
+        Directories.beside(cache.root().resolve("sources/.scratch"), work -> {
+            KernelVersion.Offer offer = KernelVersion.of(version)
+                    .offer(suite -> new Apt(work.resolve(suite.word()), suite, Apt.host(work), mirror, say), PACKAGE);
+            if (offer == null) {
+                throw new SetupException(
+                        "sources of Linux " + version + ": Debian has none, " + KernelVersion.EXPECTED);
             }
+            Apt.Wanted one = offer.offered();
+            Apt.unpack(offer.apt().download(List.of(one), work), work.resolve("root"), work);
+            say.accept("unpacking " + one.name());
+            Directories.whole(tree, to -> extract(work, one.name(), directories, to));
+            found[0] = one.version();
         });
+        return found[0];
+    }
+
+    private void extract(Path work, String name, List<String> directories, Path to) {
+        Path archive = work.resolve("root/usr/src").resolve(name + ".tar.xz");
+        List<String> command = new ArrayList<>(
+                List.of("tar", "--strip-components=1", "-I", cache.xz().toString(), "-xf", archive.toString()));
+        directories.forEach(directory -> command.add(name + "/" + directory));
+        Subprocess.Result result = new Subprocess(command).in(to).run(work, LIMIT);
+        if (!result.well()) {
+            throw new SetupException(archive + ": cannot be unpacked, " + result.complaint());
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.text;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
 import dev.pagetwin.checker.kernel.fuzz.Failure;
 import dev.pagetwin.checker.kernel.fuzz.Gauge;
@@ -184,6 +185,7 @@ public final class CReproducer {
 
     private static List<String> commands(Program program) {
         List<String> qemu = new ArrayList<>(new VmConfig(
+                        Sandbox.NONE,
                         Path.of("qemu-system-aarch64"),
                         Path.of(""),
                         Path.of("Image"),

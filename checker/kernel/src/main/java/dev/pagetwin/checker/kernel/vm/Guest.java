@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -24,6 +25,7 @@ public final class Guest implements AutoCloseable {
     private static final int KILLED_BY_SIGNAL = 128;
     private static final Protocol.Message[] MESSAGES = Protocol.Message.values();
 
+    private final Sandbox sandbox;
     private final Process qemu;
     private final DataInputStream messages;
     private final Console console;
@@ -31,7 +33,8 @@ public final class Guest implements AutoCloseable {
     private int pageSize;
     private boolean closed;
 
-    private Guest(Process qemu) {
+    private Guest(Sandbox sandbox, Process qemu) {
+        this.sandbox = sandbox;
         this.qemu = qemu;
         this.messages = new DataInputStream(new BufferedInputStream(qemu.getInputStream(), 1 << 16));
         this.console = Console.of(qemu.getErrorStream());
@@ -41,7 +44,7 @@ public final class Guest implements AutoCloseable {
     public static Guest boot(VmConfig config) {
         Guest guest;
         try {
-            guest = new Guest(new ProcessBuilder(config.command()).start());
+            guest = new Guest(config.sandbox(), new ProcessBuilder(config.confinedCommand()).start());
         } catch (IOException e) {
             throw new GuestException(config.qemu() + ": cannot be started, " + e.getMessage());
         }
@@ -94,7 +97,7 @@ public final class Guest implements AutoCloseable {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
         answered.completeOnTimeout(false, SILENCE.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
             if (!inTime) {
-                qemu.toHandle().destroyForcibly();
+                sandbox.kill(qemu);
             }
         });
         try {
@@ -156,8 +159,6 @@ public final class Guest implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        // Process.destroyForcibly would close the console before it is read to its end.
-        qemu.toHandle().destroyForcibly();
-        qemu.onExit().join();
+        sandbox.kill(qemu);
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.host.Sandbox;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -9,12 +10,21 @@ import java.util.stream.Stream;
 /**
  * Everything that determines a guest. It has no network, no disk and no access to the host's files.
  *
+ * @param sandbox one in which QEMU runs; the other files are added to it
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line
  * @param marks instructions of special interest, numbered as by {@link Trace#instruction}
  */
 public record VmConfig(
-        Path qemu, Path plugin, Path image, Path initramfs, int megabytes, int cpus, String parameters, BitSet marks) {
+        Sandbox sandbox,
+        Path qemu,
+        Path plugin,
+        Path image,
+        Path initramfs,
+        int megabytes,
+        int cpus,
+        String parameters,
+        BitSet marks) {
     /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
@@ -41,15 +51,20 @@ public record VmConfig(
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";
 
     public VmConfig withParameters(String parameters) {
-        return new VmConfig(qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
     }
 
     public VmConfig withMarks(BitSet marks) {
-        return new VmConfig(qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
     }
 
     public VmConfig withCpus(int cpus) {
-        return new VmConfig(qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+    }
+
+    /** {@link #command} in the sandbox. */
+    public List<String> confinedCommand() {
+        return sandbox.reading(plugin, image, initramfs).wrap(command());
     }
 
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.build;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.search.Progress;
@@ -19,13 +23,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Builds a tiny tree with the host's compiler. Its Image is a program that prints the sum of its files' values. */
 class KernelBuilderTest {
@@ -37,17 +44,18 @@ class KernelBuilderTest {
             allnoconfig olddefconfig:
             >@grep -v -e UNKNOWN -e "$$(grep -q NEEDED=y $(KCONFIG_ALLCONFIG) && echo UNKNOWN || echo NEW=)" $(KCONFIG_ALLCONFIG) >$(O)/new
             >@mv $(O)/new $(O)/.config
+            prepare:
             Image:
             >@echo >>$(O)/runs; mkdir -p $(O)/mm $(O)/arch/arm64/boot
             >@$(MAKE) -j1 -C $(O) -f $(S)/Makefile S=$(S) link
             link: $(patsubst $(S)/%.c,%.o,$(sort $(wildcard $(S)/mm/*.c)))
-            >@if test -e $(HOLD); then echo $$$$ >$(HOLD); exec sleep 100; fi
+            >@if test -e $(S)/mm/hold -a ! -e held; then touch held; exec sleep $$(cat $(S)/mm/hold); fi
             >@rm -f vmlinux.a; ar crT vmlinux.a $^; gcc -o vmlinux $^; cp vmlinux arch/arm64/boot/Image
             mm/%.o: $(S)/mm/%.c
             >@echo '  CC      $@'
             >@$(CC) -Wp,-MMD,$@.d -I$(S)/include -Werror=implicit-function-declaration $(KCFLAGS) -DKBUILD_BASENAME=$* -c -o $@ $<
             >@(echo; sed '1s,^[^:]*,$@,' $@.d) >mm/.$*.o.cmd
-            -include $(wildcard $(O)/mm/.*.cmd)
+            -include $(S)/mm/Makefile $(wildcard $(O)/mm/.*.cmd)
             """;
     private static final Series NONE = new Series("none", Overlay.NONE, List.of(), List.of());
 
@@ -57,16 +65,17 @@ class KernelBuilderTest {
     private Path tree;
     private Path config;
     private Stop stop = Stop.NEVER;
+    private Sandbox sandbox = Sandbox.NONE;
 
     @BeforeEach
     void createTree() throws IOException {
-        assumeTrue(KernelBuilder.missingTools("").isEmpty(), "needs the tools that build a kernel");
+        assumeTrue(HostTools.missing().isEmpty(), "needs the tools that build a kernel");
         createTree("linux");
     }
 
     private void createTree(String name) throws IOException {
         tree = directory.resolve(name);
-        write("Makefile", MAKEFILE + "HOLD = " + directory.resolve("hold") + "\n");
+        write("Makefile", MAKEFILE);
         write("mm/Kconfig", "config NEEDED\n\tbool \"needed\"\n");
         for (String line : Resource.text(Make.class, "common-headers.h")
                 .lines()
@@ -98,17 +107,34 @@ class KernelBuilderTest {
         config = Files.writeString(directory.resolve("config"), text);
     }
 
-    private static Series patch(String path, String text) {
-        Overlay after = new Overlay(new TreeMap<>(Map.of(path, new Overlay.Entry(Overlay.Kind.FILE, text))));
+    /** One patch that writes files, given as pairs of path and text. */
+    private static Series patch(String... files) {
+        Overlay after = new Overlay(new TreeMap<>());
+        for (int i = 0; i < files.length; i += 2) {
+            after.files().put(files[i], new Overlay.Entry(Overlay.Kind.FILE, files[i + 1]));
+        }
         return new Series("patch", Overlay.NONE, List.of(new Series.Patch("patch", after)), List.of());
     }
 
     private KernelBuilder builder(String prefix) {
-        return new KernelBuilder(tree, config, false, directory, prefix, Progress.NONE, stop);
+        return new KernelBuilder(tree, config, false, directory, new Toolchain(prefix, sandbox), Progress.NONE, stop);
     }
 
+    /** As a check does. */
     private Build build(Series series) {
-        return builder("").build(series, series.patched());
+        KernelBuilder builder = builder("");
+        builder.compileChanged(series);
+        return builder.build(series, series.patched());
+    }
+
+    private void confine() {
+        Path bwrap = Subprocess.onPath("bwrap");
+        assumeTrue(bwrap != null, "needs bubblewrap");
+        sandbox = Sandbox.of(bwrap.toString());
+    }
+
+    private Path workspace() {
+        return Directories.directories(new BuildCache(directory).workspaces()).get(0);
     }
 
     private String sum(Build build) {
@@ -207,18 +233,124 @@ class KernelBuilderTest {
         assertTrue(notes.contains("SKIP KSM: no CONFIG_KSM"));
     }
 
-    @Test
-    void stoppedBuildLeavesNoProcessAndResumes() throws Exception {
-        Path hold = Files.createFile(directory.resolve("hold"));
-        stop = () -> hold.toFile().length() > 0;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stoppedBuildLeavesNoProcessAndResumes(boolean confined) throws Exception {
+        if (confined) {
+            confine();
+        }
+        String seconds = "100." + ProcessHandle.current().pid();
+        write("mm/hold", seconds);
+        stop = () -> ProcessHandle.allProcesses()
+                .anyMatch(process -> process.info().commandLine().orElse("").endsWith("sleep " + seconds));
         assertThrows(Unsupported.class, () -> build(NONE));
-        assertTrue(ProcessHandle.of(Long.parseLong(Files.readString(hold).strip()))
-                .flatMap(process -> process.info().command())
-                .isEmpty());
-        Files.delete(hold);
+        assertFalse(stop.requested());
         Build resumed = build(NONE);
         assertEquals(0, resumed.compiled());
         assertEquals("5", sum(resumed));
+    }
+
+    @Test
+    void aMakefileReachesNothingOutsideItsObjects() throws IOException {
+        confine();
+        Build base = build(NONE);
+        Path secret = Files.writeString(directory.resolve("secret"), "secret");
+        String markers = Stream.of(
+                        directory,
+                        tree,
+                        base.directory(),
+                        workspace(),
+                        Path.of("$(S)"),
+                        Path.of("$(O)/../base-objects"))
+                .map(place -> "touch " + place + "/marker; ")
+                .collect(Collectors.joining());
+        String sees = "cat " + secret + " >$(O)/seen; ls -A " + System.getenv("HOME") + " | grep . >>$(O)/seen;"
+                + " grep -v -e lo: -e '|' /proc/net/dev >>$(O)/seen; env | grep -e ^HOME= -e ^USER= >>$(O)/seen";
+        build(patch("mm/Makefile", "$(shell " + markers + "touch $(O)/marker; " + sees + ")\n"));
+        assertThat(Directories.files(directory))
+                .filteredOn(file -> file.endsWith("marker"))
+                .containsExactly(workspace().resolve("objects/marker"));
+        assertThat(workspace().resolve("objects/seen")).isEmptyFile();
+    }
+
+    @Test
+    void aMakefileHasNoEffectOnAnotherRun() {
+        confine();
+        String tampering =
+                "$(shell sed -i s/VALUE/100/ $(S)/mm/b.c; cd $(O)/mm && test -e b.o && gcc -c -xc /dev/null -o c.o)\n";
+        assertEquals("13", sum(build(patch("mm/a.c", adds("10"), "mm/Makefile", tampering))));
+        assertEquals("5", sum(build(NONE)));
+        Build next = build(patch("mm/a.c", adds("10")));
+        assertEquals("14", sum(next));
+        assertEquals(1, next.compiled());
+    }
+
+    @Test
+    void theObjectsOfABaseWithOtherRulesAreDropped() throws IOException {
+        write("mm/Makefile", "$(shell touch $(O)/marker)\n");
+        build(NONE);
+        write("mm/a.c", adds("2"));
+        assertEquals(1, build(NONE).compiled());
+        Files.delete(tree.resolve("mm/Makefile"));
+        build(NONE);
+        assertThat(workspace().resolve("objects/marker")).doesNotExist();
+    }
+
+    @Test
+    void aLinkAmongTheObjectsIsNotFollowed() throws IOException {
+        Path secret = Files.writeString(directory.resolve("secret"), "secret");
+        assertRefused(
+                patch("Makefile", MAKEFILE.replace("cp vmlinux", "ln -sf " + secret)),
+                "make left no arch/arm64/boot/Image");
+    }
+
+    @Test
+    void anEditOfASeriesThatChangesAHeaderCompilesOneFile() {
+        assertEquals("11", sum(build(patch("include/linux/mm.h", header(2), "mm/a.c", adds("3")))));
+        Series edited = patch("include/linux/mm.h", header(2), "mm/a.c", adds("4"));
+        Build build = builder("").build(edited, edited.patched());
+        assertEquals("12", sum(build));
+        assertEquals(1, build.compiled());
+        // The header is put back, which must not put the objects of the base out of date.
+        build = build(patch("mm/b.c", adds("2")));
+        assertEquals("6", sum(build));
+        assertEquals(1, build.compiled());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aChangedFileIsCompiledBeforeAnyOther(boolean warm) {
+        if (warm) {
+            build(NONE);
+        }
+        long start = System.currentTimeMillis();
+        assertRefused(patch("include/linux/mm.h", header(2), "mm/z.c", "int = ;\n"), "\nmm/z.c:1:5: error");
+        assertThat(Directories.files(workspace()))
+                .noneMatch(
+                        file -> file.toString().endsWith(".o") && file.toFile().lastModified() > start);
+    }
+
+    @Test
+    void anErrorThatTheBaseHasTooIsNotBlamedOnTheSeries() throws IOException {
+        write("mm/a.c", "int = ;\n");
+        Series series = patch("mm/a.c", "int = ;\nint more;\n");
+        builder("").compileChanged(series);
+        assertThrows(BadInput.class, () -> builder("").build(series, series.base()));
+        assertEquals("5", sum(build(patch("mm/a.c", adds("1")))));
+    }
+
+    @Test
+    void aFullDiskIsNotBlamedOnTheSources() {
+        Series series = patch("mm/Makefile", "link: full\nfull:\n>@cat $(S)/Makefile >/dev/full\n");
+        assertThat(assertThrows(Unsupported.class, () -> build(series)))
+                .hasMessageContaining("failed on this machine")
+                .hasMessageContaining("No space left on device");
+    }
+
+    @Test
+    void aDamagedImageIsBuiltAgain() throws IOException {
+        Files.writeString(build(NONE).image(), "cut short");
+        assertEquals("5", sum(build(NONE)));
     }
 
     @Test
@@ -229,15 +361,8 @@ class KernelBuilderTest {
         BuildCache cache = new BuildCache(directory);
         assertTrue(
                 cache.tryLocked(cache.list().get(0).directory(), locked -> assertThrows(BadInput.class, cache::clean)));
-        assertEquals(3, cache.list().size());
+        assertEquals(4, cache.list().size(), "the workspace, the base and both series");
         assertTrue(cache.clean() > 0);
         assertEquals(List.of(), cache.list());
-    }
-
-    @Test
-    void missingToolsAreNamed() {
-        assertTrue(assertThrows(BadInput.class, () -> builder("absent-").build(NONE, Overlay.NONE))
-                .getMessage()
-                .contains("absent-gcc, absent-ld"));
     }
 }

@@ -199,6 +199,7 @@ class RoundsTest {
     void prepare() throws IOException {
         FakeCache.fill(temp);
         VmConfig vm = new Setup(KernelCache.at(temp), MIRROR, line -> {}, line -> {}, Stop.NEVER)
+                .withoutSandbox()
                 .prepare("6.12", null)
                 .vm();
         campaign = new Campaign(

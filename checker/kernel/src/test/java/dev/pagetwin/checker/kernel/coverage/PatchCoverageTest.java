@@ -3,8 +3,10 @@ package dev.pagetwin.checker.kernel.coverage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.io.IOException;
@@ -26,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Uses the line table of a real compiler. The lines marked "hot" are taken to have run. */
 class PatchCoverageTest {
     private static final String CROSS = "aarch64-linux-gnu-";
+    private static final Toolchain TOOLS = new Toolchain(CROSS, Sandbox.NONE);
     private static final Map<String, String> FILES = Map.of(
             "a.h",
             """
@@ -145,7 +148,7 @@ class PatchCoverageTest {
                         tree + "/b.S")
                 .run(tree, Duration.ofMinutes(1));
         assertThat(result.code()).as(result.err()).isZero();
-        LineTable table = LineTable.of(build, CROSS, FILES.keySet());
+        LineTable table = LineTable.of(build, TOOLS, FILES.keySet());
         FILES.forEach((path, text) -> IntStream.rangeClosed(1, text.split("\n").length)
                 .filter(line -> text.split("\n")[line - 1].endsWith("hot"))
                 .forEach(line -> table.instructions(path, line, line).forEach(RAN::set)));
@@ -164,7 +167,7 @@ class PatchCoverageTest {
             }
         }
         var change = new Series.FileChange(path, String.join("\n", lines), FILES.get(path), hunks);
-        return PatchCoverage.of(tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, CROSS);
+        return PatchCoverage.of(tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, TOOLS);
     }
 
     @ParameterizedTest
@@ -230,7 +233,7 @@ class PatchCoverageTest {
                 alone.file().after(),
                 List.of(new Series.Hunk(condition, 2, condition, 2)));
         CoverageReport both = PatchCoverage.of(
-                        tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, CROSS)
+                        tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, TOOLS)
                 .measure(RAN);
         assertThat(both.untested()).isEmpty();
         assertThat(both.hunks().get(0).lines().values())

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.kernel.vm.FakeQemu;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
@@ -7,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A cache with a kernel "6.12" that runs on {@link FakeQemu}, so that tests need only a JDK. */
+/** A cache with a kernel "6.12" that runs on {@link FakeQemu}, so that tests need only a JDK. It needs {@code --no-sandbox}. */
 public final class FakeCache {
     /** If this file is in the cache, the next QEMU deletes it and is killed. */
     public static final String KILL_NEXT = "kill-next";
@@ -19,11 +20,14 @@ public final class FakeCache {
         KernelCache cache = KernelCache.at(root);
         Output.write(cache.directoryOf("6.12").resolve("release"), "6.12.0");
         Output.write(cache.directoryOf("6.12").resolve("Image"), "not a kernel");
+        Checksums.record(cache.directoryOf("6.12"));
         for (String program : List.of("plugin", "executor")) {
             Output.write(new GuestFiles(cache).path(program), "");
+            Checksums.record(new GuestFiles(cache).path(program));
         }
         BundledPrograms.script(
                 Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM),
+                "case $* in --version | -d* | *" + Qemu.TRIAL_IMAGE + "*) echo version 10.0 plugin; exit; esac",
                 "echo $$ >>\"${0%/*}/../pids\"",
                 "echo \"$@\" >>\"${0%/*}/../arguments\"",
                 "if rm \"${0%/*}/../" + KILL_NEXT + "\" 2>/dev/null; then kill -9 $$; fi",
