@@ -14,7 +14,11 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    # Tools are fetched from the Debian mirror in apt's sources, and bubblewrap needs namespaces.
+    container:
+      image: debian:12
+      options: --privileged
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -26,6 +30,10 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/pagetwin
+          key: kernel-${{ hashFiles('checker/kernel/src/main/resources/**') }}
       - run: .ci/run
 
   nightly:
