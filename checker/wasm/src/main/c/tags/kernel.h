@@ -134,6 +134,11 @@ HOST(wrong) void pt_wrong(const char *what); /* does not return */
 			pt_wrong("BUG_ON(" #condition ")"); \
 	} while (0)
 #define VM_BUG_ON(condition) BUG_ON(condition)
+#define VM_BUG_ON_FOLIO(condition, folio) BUG_ON(condition)
+#define VM_BUG_ON_PAGE(condition, page) BUG_ON(condition)
+#define VM_WARN_ON_FOLIO(condition, folio) WARN(condition)
+#define VM_WARN_ON_ONCE_FOLIO(condition, folio) WARN(condition)
+#define VM_WARN_ON_ONCE_PAGE(condition, page) WARN(condition)
 #define BUILD_BUG_ON(condition) _Static_assert(!(condition), #condition)
 #define BUILD_BUG_ON_MSG(condition, text) _Static_assert(!(condition), text)
 #define static_assert(condition, ...) _Static_assert(condition, #condition)
@@ -262,7 +267,6 @@ static inline void list_del(struct list_head *one)
 	    n = list_entry(p->member.next, __typeof__(*p), member); \
 	     &p->member != (head); p = n, n = list_entry(n->member.next, __typeof__(*n), member))
 #define __ffs(word) ((unsigned)__builtin_ctzl(word))
-#define test_bit(n, words) ((words)[(n) / BITS_PER_LONG] >> ((n) % BITS_PER_LONG) & 1)
 #define __set_bit(n, words) ((void)((words)[(n) / BITS_PER_LONG] |= BIT((n) % BITS_PER_LONG)))
 #define __clear_bit(n, words) ((void)((words)[(n) / BITS_PER_LONG] &= ~BIT((n) % BITS_PER_LONG)))
 
@@ -277,6 +281,7 @@ struct page {
 struct folio {
 	union {
 		struct page page;
+		unsigned long flags;
 		struct {
 			char unseen[8 * PT_SWAP_WORD];
 			swp_entry_t swap;
@@ -310,8 +315,48 @@ static inline long folio_nr_pages(const struct folio *f)
 #define page_folio(page) ((struct folio *)pfn_to_page(pt_folio_head(page_to_pfn(page))))
 #define folio_page_idx(folio, p) ((p) - folio_page(folio, 0))
 #define folio_address(folio) page_address((struct page *)(folio))
+
+/* ---- page flags: the host defines PT_LOCKED and the others from PageFlag.java */
+HOST(page_flag) int pt_page_flag(unsigned long pfn, int flag);
+#define PG_locked PT_LOCKED
+#define PG_dirty PT_DIRTY
+#define PG_writeback PT_WRITEBACK
+#define PG_swapbacked PT_SWAPBACKED
+#define PG_swapcache PT_SWAPCACHE
+#define PG_anon_exclusive PT_ANON_EXCLUSIVE
+#define PG_mte_tagged PT_MTE_TAGGED
+#define PG_mte_lock PT_MTE_LOCK
+#define PT_FLAG(folio_test, page_test, flag)                     \
+	static inline bool page_test(const struct page *page)    \
+	{                                                        \
+		return pt_page_flag(page_to_pfn(page), flag);    \
+	}                                                        \
+	static inline bool folio_test(const struct folio *folio) \
+	{                                                        \
+		return page_test((const struct page *)folio);    \
+	}
+PT_FLAG(folio_test_locked, PageLocked, PT_LOCKED)
+PT_FLAG(folio_test_dirty, PageDirty, PT_DIRTY)
+PT_FLAG(folio_test_writeback, PageWriteback, PT_WRITEBACK)
+PT_FLAG(folio_test_swapbacked, PageSwapBacked, PT_SWAPBACKED)
+PT_FLAG(folio_test_swapcache, PageSwapCache, PT_SWAPCACHE)
+PT_FLAG(folio_test_anon, PageAnon, PT_ANON)
+PT_FLAG(folio_test_ksm, PageKsm, PT_KSM)
+PT_FLAG(folio_mapped, page_mapped, PT_MAPPED)
+PT_FLAG(folio_maybe_dma_pinned, page_maybe_dma_pinned, PT_PINNED)
+#define PageAnonExclusive(page) ((bool)pt_page_flag(page_to_pfn(page), PT_ANON_EXCLUSIVE))
+#define folio_test_large(folio) (folio_nr_pages(folio) > 1)
+#define folio_test_head(folio) folio_test_large(folio)
+#define folio_order(folio) __ffs(folio_nr_pages(folio))
+#define PageCompound(page) folio_test_large(page_folio(page))
+#define PageTransCompound(page) PageCompound(page)
+#define PageTail(page) (folio_page_idx(page_folio(page), page) > 0)
+#define PageHead(page) (PageCompound(page) && !PageTail(page))
+/* The model has no hugetlb pages, and calls no hook before a page's data has been read. */
 #define folio_test_hugetlb(folio) ((void)(folio), false)
 #define PageHuge(page) ((void)(page), false)
+#define folio_test_uptodate(folio) ((void)(folio), true)
+#define PageUptodate(page) ((void)(page), true)
 
 /* ---- swap entries: as wide as a long, which has 32 bits here */
 #define PT_TYPE_SHIFT 26
@@ -382,7 +427,6 @@ void *pt_find(struct xa_state *, unsigned long max);
 #define MTE_GRANULE_SIZE 16
 #define MTE_GRANULES_PER_PAGE (2 * MTE_PAGE_TAG_STORAGE)
 #define MTE_TAG_SIZE 4
-HOST(tagged) int pt_tagged(unsigned long pfn);
 HOST(set_tagged) void pt_set_tagged(unsigned long pfn);
 HOST(try_lock) int pt_try_lock(unsigned long pfn);
 HOST(read_tags) void pt_read_tags(unsigned long pfn, void *to);
@@ -396,7 +440,7 @@ HOST(copy_tags) void pt_copy_tags(unsigned long to, unsigned long from);
 #define flush_dcache_page(page) ((void)(page))
 static inline bool page_mte_tagged(struct page *page)
 {
-	return pt_tagged(page_to_pfn(page));
+	return pt_page_flag(page_to_pfn(page), PT_MTE_TAGGED);
 }
 static inline void set_page_mte_tagged(struct page *page)
 {
@@ -439,19 +483,21 @@ typedef struct {
  * Up to 6.2, PG_mte_tagged is set with bitops. The address of page->flags
  * identifies the page.
  */
-#define PG_mte_tagged 0
 #define PT_PFN_OF(flags) (((unsigned long)(flags) - PT_MEM_MAP) / sizeof(struct page))
+static inline bool test_bit(int bit, const unsigned long *flags)
+{
+	if ((unsigned long)flags >= PT_MEM_MAP)
+		return pt_page_flag(PT_PFN_OF(flags), bit);
+	return flags[bit / BITS_PER_LONG] >> (bit % BITS_PER_LONG) & 1;
+}
 static inline bool test_and_set_bit(int bit, unsigned long *flags)
 {
-	bool was;
+	bool was = test_bit(bit, flags);
 
-	if ((unsigned long)flags < PT_MEM_MAP || bit != PG_mte_tagged) {
-		was = test_bit(bit, flags);
+	if ((unsigned long)flags >= PT_MEM_MAP && bit == PG_mte_tagged)
+		pt_set_tagged(PT_PFN_OF(flags));
+	else
 		__set_bit(bit, flags);
-		return was;
-	}
-	was = pt_tagged(PT_PFN_OF(flags));
-	pt_set_tagged(PT_PFN_OF(flags));
 	return was;
 }
 #define set_bit(bit, flags) ((void)test_and_set_bit(bit, flags))

@@ -42,6 +42,9 @@ public interface ArchEnv {
     /** Clears {@code PG_mte_tagged} and {@code PG_mte_lock}. */
     void clearTagFlags(@PfnNo int pfn);
 
+    /** Tests a flag as the model holds it between steps: a lock that is taken and dropped within a step is not seen. */
+    boolean has(@PfnNo int pfn, PageFlag flag);
+
     // ---- allocation and swap state
 
     /**

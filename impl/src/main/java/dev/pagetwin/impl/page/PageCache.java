@@ -58,6 +58,16 @@ public final class PageCache {
         return value(offset) ? Ids.slot(entries[offset] >> 1) : Ids.NO_SLOT;
     }
 
+    /** Whether any offset has a swap entry for the slot. */
+    public boolean holdsSlot(@SlotNo int slot) {
+        for (int offset = 0; offset < entries.length; offset++) {
+            if (slot(offset) == slot) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The page's offset in the file, or -1. */
     public int offset(@PfnNo int pfn) {
         return index.length() == 0 ? NO_OFFSET : index.get(pfn);

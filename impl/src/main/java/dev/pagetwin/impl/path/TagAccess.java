@@ -5,6 +5,7 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.AddressSpaces;
 import dev.pagetwin.impl.page.Frames;
@@ -131,6 +132,24 @@ public final class TagAccess implements ArchEnv {
     @Override
     public void clearTagFlags(@PfnNo int pfn) {
         frames.clearTagFlags(pfn);
+    }
+
+    @Override
+    public boolean has(@PfnNo int pfn, PageFlag flag) {
+        return switch (flag) {
+            case LOCKED -> frames.locked(pfn);
+            case DIRTY -> frames.dirty(pfn);
+            case WRITEBACK -> frames.writeback(pfn);
+            case SWAPBACKED -> !frames.lazyFree(pfn);
+            case SWAPCACHE -> frames.cached(pfn);
+            case ANON -> !cache.holds(pfn) && !(frames.cached(pfn) && cache.holdsSlot(frames.slot(pfn)));
+            case ANON_EXCLUSIVE -> frames.anonExclusive(pfn);
+            case KSM -> frames.ksm(pfn);
+            case MAPPED -> frames.folioMapcount(pfn) > 0;
+            case PINNED -> frames.pincount(pfn) > 0;
+            case MTE_TAGGED -> tagged(pfn);
+            case MTE_LOCK -> tagged(pfn) || tagsLocked(pfn);
+        };
     }
 
     @Override

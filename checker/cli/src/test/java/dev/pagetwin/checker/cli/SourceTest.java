@@ -125,6 +125,36 @@ class SourceTest {
     }
 
     @Test
+    void aStoreMayTestFolioFlags() throws Exception {
+        String atSave = """
+                struct folio *f = page_folio(page);
+                VM_BUG_ON_FOLIO(!folio_test_locked(f) || !folio_test_swapcache(f) || !folio_test_swapbacked(f), f);
+                VM_BUG_ON_PAGE(!PageLocked(page) || !PageSwapCache(page) || !PageUptodate(page), page);
+                BUG_ON(folio_test_dirty(f) || folio_test_writeback(f) || folio_mapped(f) || folio_test_ksm(f));
+                BUG_ON(folio_maybe_dma_pinned(f) || folio_test_large(f) || PageTail(page));
+                BUG_ON(!test_bit(PG_locked, &f->flags) || test_bit(PG_mte_lock, &page->flags) != page_mte_tagged(page));
+                if (!test_bit(PG_mte_tagged, &page->flags))""";
+        Ran ran = check(store("if \\(!page_mte_tagged\\(page\\)\\)", atSave));
+        assertThat(ran.code()).as(ran.out() + ran.err()).isEqualTo(ExitCode.PASS);
+        ran = check(store("if \\(!record ", "BUG_ON(!PageLocked(page)); if (PageAnon(page) || !record "));
+        assertThat(ran.code()).as(ran.out() + ran.err()).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void folioFlagsFollowTheModel() throws Exception {
+        Path cachedOnly = store("if \\(!record ", "if (!PageSwapCache(page) || !record ");
+        assertThat(replay(cachedOnly, "unuse-forgets-restore")).isEqualTo(ExitCode.PASS);
+        assertThat(replay(cachedOnly, "bypass-forgets-restore")).isEqualTo(ExitCode.FAIL);
+        Path anonOnly = store("if \\(!page_mte_tagged", "if (!PageAnon(page) || !page_mte_tagged");
+        assertThat(replay(anonOnly, "unuse-forgets-restore")).isEqualTo(ExitCode.PASS);
+        assertThat(replay(anonOnly, "shmem-forgets-restore")).isEqualTo(ExitCode.FAIL);
+    }
+
+    private static int replay(Path file, String counterexample) {
+        return Ran.of("replay", counterexample, "--source", file).code();
+    }
+
+    @Test
     void aGapInTheStubsIsOurLimit() throws Exception {
         for (String use : List.of(
                 "(void)page_folio(page)->mapping;",

@@ -6,10 +6,12 @@ import dev.pagetwin.checker.wasm.Trap;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.ArchEnv;
+import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -29,6 +31,7 @@ final class TagCalls {
     static final int SOURCE = 0xffffe;
 
     private static final long[] START = {0};
+    private static final List<PageFlag> FLAGS = List.of(PageFlag.values());
     private static final int PAGES = 4;
     private static final int HEAP = 0x8000;
 
@@ -36,6 +39,13 @@ final class TagCalls {
     private static final int PAGE_WORDS = 8;
 
     private static final int SWAP_WORD = 1;
+
+    /** The swap hook that is running. */
+    private enum Hook {
+        NONE,
+        SAVE,
+        RESTORE
+    }
 
     private final ArchEnv env;
     private final Heap heap;
@@ -64,6 +74,7 @@ final class TagCalls {
     /** The snapshot of the C state after the last call that may have changed it. */
     private long[] state = START;
 
+    private Hook hook = Hook.NONE;
     private int head;
     private @SlotNo int slot = Ids.slot(0);
     private int pages = 1;
@@ -77,7 +88,7 @@ final class TagCalls {
                 "done",
                 "swap_entry",
                 "folio_nr_pages",
-                "tagged",
+                "page_flag",
                 "set_tagged",
                 "try_lock",
                 "read_tags",
@@ -90,11 +101,15 @@ final class TagCalls {
 
     /** Compiler defines for the given bytes of tags per page. */
     static List<String> defines(int tagBytes) {
-        return List.of(
+        List<String> defines = new ArrayList<>(List.of(
                 "-DMTE_PAGE_TAG_STORAGE=" + tagBytes,
                 "-DPT_MEM_MAP=" + TableMemory.TABLES + "ul",
                 "-DPT_PAGE_WORDS=" + PAGE_WORDS,
-                "-DPT_SWAP_WORD=" + SWAP_WORD);
+                "-DPT_SWAP_WORD=" + SWAP_WORD));
+        for (PageFlag flag : PageFlag.values()) {
+            defines.add("-DPT_" + flag + "=" + flag.ordinal());
+        }
+        return List.copyOf(defines);
     }
 
     /** Compiler defines for 4 KB pages, or for the model's page size if larger. */
@@ -128,7 +143,7 @@ final class TagCalls {
         answers.put("swap_entry", a -> entry(Ids.slot(slot + (int) a[0] - head)));
         answers.put("folio_head", a -> a[0] >= head && a[0] < head + pages ? head : a[0]);
         answers.put("folio_nr_pages", a -> pages);
-        answers.put("tagged", a -> a[0] == SOURCE || a[0] != SCRATCH && env.tagged(Ids.pfn((int) a[0])) ? 1 : 0);
+        answers.put("page_flag", a -> has((int) a[0], flag((int) a[1])) ? 1 : 0);
         answers.put("set_tagged", a -> setTagged((int) a[0]));
         answers.put("try_lock", a -> tryLock((int) a[0]));
         answers.put("read_tags", a -> readTags((int) a[0], (int) a[1]));
@@ -202,6 +217,52 @@ final class TagCalls {
         return (long) env.geometry().areaOf(at) << 26 | env.geometry().placeOf(at);
     }
 
+    private static PageFlag flag(int bit) {
+        if (bit < 0 || bit >= FLAGS.size()) {
+            throw new Unsupported("tests bit " + bit + " of page->flags, which is not modelled");
+        }
+        return FLAGS.get(bit);
+    }
+
+    /**
+     * A flag as the kernel has it during the hook. The model skips states that last for less than a step, such as the
+     * folio lock of a swap-in, and its bulk operations skip the swap cache.
+     */
+    private boolean has(int pfn, PageFlag flag) {
+        if (hook == Hook.NONE || pfn < head || pfn >= head + pages) {
+            return env.has(Ids.pfn(pfn), flag);
+        }
+        return switch (flag) {
+            case LOCKED, SWAPBACKED -> true;
+            case MTE_TAGGED, MTE_LOCK -> pfn == SOURCE || modelHas(pfn, flag);
+            default -> hook == Hook.SAVE ? hasAtSave(pfn, flag) : hasAtRestore(pfn, flag);
+        };
+    }
+
+    /** Reclaim has unmapped the folio, and cleared its dirty flag for the write. */
+    private boolean hasAtSave(int pfn, PageFlag flag) {
+        return switch (flag) {
+            case SWAPCACHE -> true;
+            case DIRTY, MAPPED -> false;
+            case ANON -> pfn == SOURCE || modelHas(pfn, flag);
+            default -> modelHas(pfn, flag);
+        };
+    }
+
+    /** A folio that bypassed the swap cache is new. One that was read from swap is anonymous only once it was mapped. */
+    private boolean hasAtRestore(int pfn, PageFlag flag) {
+        if (pfn == SCRATCH) {
+            return flag == PageFlag.SWAPCACHE;
+        }
+        return modelHas(pfn, PageFlag.SWAPCACHE)
+                && modelHas(pfn, flag)
+                && (flag != PageFlag.ANON || modelHas(pfn, PageFlag.MAPPED) || modelHas(pfn, PageFlag.MTE_TAGGED));
+    }
+
+    private boolean modelHas(int pfn, PageFlag flag) {
+        return pfn != SOURCE && pfn != SCRATCH && env.has(Ids.pfn(pfn), flag);
+    }
+
     private long tryLock(int pfn) {
         if (pfn == SCRATCH) {
             return 1;
@@ -271,6 +332,11 @@ final class TagCalls {
 
     /** Calls an export that needs no current folio or swap slot. */
     long call(String export, long... arguments) {
+        return call(Hook.NONE, export, arguments);
+    }
+
+    private long call(Hook running, String export, long... arguments) {
+        hook = running;
         return exports.computeIfAbsent(export, sandbox::export).call(arguments);
     }
 
@@ -311,7 +377,7 @@ final class TagCalls {
         head = pfn;
         slot = at;
         pages = count;
-        return call("prepare_to_swap", pfn) == 0;
+        return call(Hook.SAVE, "prepare_to_swap", pfn) == 0;
     }
 
     /** {@code arch_swap_restore}. */
@@ -319,7 +385,12 @@ final class TagCalls {
         head = pfn;
         slot = at;
         pages = count;
-        call("swap_restore", env.geometry().areaOf(at), env.geometry().placeOf(at), pfn);
+        call(
+                Hook.RESTORE,
+                "swap_restore",
+                env.geometry().areaOf(at),
+                env.geometry().placeOf(at),
+                pfn);
     }
 
     /** Reads the slot's saved tags, or null, without changing the C state. */

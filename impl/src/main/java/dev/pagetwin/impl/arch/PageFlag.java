@@ -1,0 +1,22 @@
+package dev.pagetwin.impl.arch;
+
+/** The state of a page that {@link ArchEnv#has} can test. Unless it says otherwise, a flag is that of the folio. */
+public enum PageFlag {
+    LOCKED,
+    DIRTY,
+    WRITEBACK,
+    /** Clear after {@code MADV_FREE}. */
+    SWAPBACKED,
+    SWAPCACHE,
+    /** The shmem file holds neither the page nor its swap slot. */
+    ANON,
+    /** Of the page. */
+    ANON_EXCLUSIVE,
+    KSM,
+    MAPPED,
+    PINNED,
+    /** Of the page. */
+    MTE_TAGGED,
+    /** Of the page. It stays set once the page is tagged. */
+    MTE_LOCK
+}
