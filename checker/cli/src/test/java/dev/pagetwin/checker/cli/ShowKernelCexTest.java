@@ -56,6 +56,19 @@ class ShowKernelCexTest {
     }
 
     @Test
+    void neverOffersTheFilesOwnCommand() throws IOException {
+        Files.writeString(mail, Files.readString(mail).replaceFirst("replay    .*", "replay    echo MARKER"));
+        String command = "pagetwin replay --kernel IMAGE FILE.cex";
+        assertThat(Ran.of("show", mail).out()).contains(command).doesNotContain("MARKER");
+        assertThat(Ran.of("show", mail, "--json", "--html", out).out())
+                .contains(command)
+                .doesNotContain("MARKER");
+        assertThat(out).content().contains(command).doesNotContain("MARKER");
+        assertThat(Ran.of("show", mail, "--c", out).code()).isZero();
+        assertThat(out).content().doesNotContain("echo MARKER");
+    }
+
+    @Test
     void rejectsStepLevelOptions() {
         for (String option : List.of("--itf", "--dot", "--svg")) {
             Ran ran = Ran.of("show", mail, option, out);

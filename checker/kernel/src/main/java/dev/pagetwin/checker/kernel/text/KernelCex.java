@@ -24,13 +24,17 @@ import java.util.stream.Stream;
  *
  * @param kernel the kernel's release
  * @param pageSize in bytes
- * @param replay the command that runs it again
+ * @param replay the command that runs it again; it is built anew from its options, so that it is safe to paste
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     private static final String MAGIC = "cex syscalls 1";
     private static final String RULE = "---";
     private static final Pattern MISMATCH = Pattern.compile(
             "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
+
+    public KernelCex {
+        replay = ReplayLine.rebuild(replay);
+    }
 
     /** Whether a text is in this format, and not a step-level counterexample. */
     public static boolean recognizes(String text) {
