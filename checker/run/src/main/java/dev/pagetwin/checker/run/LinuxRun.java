@@ -68,6 +68,7 @@ final class LinuxRun {
                 patches == 0
                         ? "none: testing the tree itself"
                         : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
+        series.notes().forEach(note -> heading.line("series", note));
         if (patches > 0) {
             kernels.compileChanged();
         }

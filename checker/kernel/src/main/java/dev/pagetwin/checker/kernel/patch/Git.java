@@ -54,12 +54,16 @@ record Git(Path directory, Path scratch) {
     }
 
     static String error(Subprocess.Result result) {
-        return result.err()
+        return errors(result).get(0);
+    }
+
+    static List<String> errors(Subprocess.Result result) {
+        List<String> errors = result.err()
                 .lines()
-                .filter(line -> line.matches("(error|fatal): .*"))
+                .filter(line -> line.matches("(error|fatal): (?!while searching).*"))
                 .map(line -> line.substring(line.indexOf(' ') + 1))
-                .findFirst()
-                .orElseGet(result::complaint);
+                .toList();
+        return errors.isEmpty() ? List.of(result.complaint()) : errors;
     }
 
     static String utf8(String bytes) {

@@ -10,8 +10,14 @@ import java.util.stream.Stream;
  * @param description where it comes from, such as {@code HEAD~3..HEAD}
  * @param base the kernel before the first patch
  * @param changes the difference between the base and the kernel after the last patch
+ * @param notes what the user must be told about the input, such as fuzz and mails that were left out
  */
-public record Series(String description, Overlay base, List<Patch> patches, List<FileChange> changes) {
+public record Series(
+        String description, Overlay base, List<Patch> patches, List<FileChange> changes, List<String> notes) {
+    public Series(String description, Overlay base, List<Patch> patches, List<FileChange> changes) {
+        this(description, base, patches, changes, List.of());
+    }
+
     /** {@code after} is the kernel with this patch and all before it. */
     public record Patch(String subject, Overlay after) {}
 

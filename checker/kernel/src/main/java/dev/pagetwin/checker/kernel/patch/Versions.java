@@ -63,7 +63,7 @@ final class Versions {
         return new Overlay(new TreeMap<>(current));
     }
 
-    Series series(String description, Git git) throws IOException {
+    Series series(String description, List<String> notes, Git git) throws IOException {
         List<Series.FileChange> changes = new ArrayList<>();
         for (String path : touched) {
             Overlay.Entry disk = read(tree.resolve(path));
@@ -73,7 +73,7 @@ final class Versions {
                 changes.add(new Series.FileChange(path, before, after, hunks(git, before, after)));
             }
         }
-        return new Series(description, base, List.copyOf(patches), List.copyOf(changes));
+        return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);
     }
 
     private static List<Series.Hunk> hunks(Git git, String before, String after) throws IOException {
@@ -100,7 +100,7 @@ final class Versions {
                 .toList();
     }
 
-    private static Series.Hunk hunk(String header) {
+    static Series.Hunk hunk(String header) {
         int[] numbers = Stream.of(header.split(" "))
                 .skip(1)
                 .limit(2)

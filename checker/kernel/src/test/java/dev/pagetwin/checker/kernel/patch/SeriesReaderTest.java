@@ -1,34 +1,13 @@
 package dev.pagetwin.checker.kernel.patch;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.target.BadInput;
-import java.io.ByteArrayInputStream;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-class SeriesReaderTest {
-    @TempDir
-    Path tree;
-
-    @TempDir
-    Path scratch;
-
-    private String sh(String script) {
-        var result = new Subprocess("sh", "-ec", script)
-                .in(tree)
-                .with("GIT_CONFIG_GLOBAL", "/dev/null")
-                .run(scratch, Duration.ofMinutes(1));
-        assertThat(result.code()).as(result.err()).isZero();
-        return result.out();
-    }
-
+class SeriesReaderTest extends SeriesFixture {
     private void history() {
         sh("""
                 git init -q; git config user.name test; git config user.email test@example.org
@@ -37,14 +16,11 @@ class SeriesReaderTest {
                 """);
     }
 
-    private Series read(String spec, String stdin) {
-        return SeriesReader.read(tree, spec, new ByteArrayInputStream(stdin.getBytes(ISO_8859_1)));
-    }
-
     private static String mail(String subject, String from, String to) {
         return """
                 From test Mon Sep 17 00:00:00 2001
                 From: t\u00e9st <test@example.org>
+                References: <thread@example.org>
                 Subject: %s
                 Content-Type: text/plain; charset=ISO-8859-1
                 Content-Transfer-Encoding: quoted-printable
@@ -82,9 +58,7 @@ class SeriesReaderTest {
         String first = mail("[PATCH 1/2] one", "0", "1");
         assertThatThrownBy(() -> read("-", first + mail("[PATCH 2/2] two", "5", "6")))
                 .isInstanceOf(BadInput.class)
-                .hasMessage("patch 2/2 (two): the hunk at a.c:1 does not apply");
-        assertThatThrownBy(() -> read("-", mail("[PATCH 0/2] cover", "", "") + first))
-                .hasMessageContaining("0 mails for patch 2/2");
+                .hasMessage("patch 2/2 (two): hunk 1 at a.c:1 does not apply");
         assertThatThrownBy(() -> read("-", "")).hasMessageContaining("found no patch");
         assertThatThrownBy(() -> read("../absent", "")).hasMessageContaining("no readable file");
     }
