@@ -5,6 +5,8 @@
  * plugin also reads page tables, counts instructions, and records which kernel code ran. It knows
  * the arm64 architecture, and nothing of Linux.
  */
+#define _GNU_SOURCE
+#include <link.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,8 +59,9 @@ struct counters {
 	u64 ran[MAX_BLOCKS];
 };
 
-int qemu_plugin_version = 4;
+int qemu_plugin_version;
 
+static struct ready ready;
 static u8 *nodes[NODES];
 static u64 node_size;
 static void *registers[REGISTERS];
@@ -248,7 +251,8 @@ static void next_request(struct message *message)
 	booted = 1;
 	if (request.type != REQUEST_READ)
 		emit_coverage();
-	emit(MESSAGE_READY, 0, &message->result, sizeof(message->result));
+	ready.page_size = message->result.value;
+	emit(MESSAGE_READY, 0, &ready, sizeof(ready));
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
 	 * printed. */
@@ -419,7 +423,7 @@ static void instrument_inline(void *block, struct block *record, u64 count, int 
 		                                          record);
 }
 
-static void on_translate(u64 id, void *block)
+static void on_translate(void *block, void *unused)
 {
 	u64 address = qemu_plugin_tb_vaddr(block);
 	u32 count = qemu_plugin_tb_n_insns(block);
@@ -448,10 +452,46 @@ static void on_translate(u64 id, void *block)
 	(cpus == 1 ? instrument_inline : instrument_with_calls)(block, record, count, point);
 }
 
-static void on_exit_of_qemu(u64 id, void *unused)
+static void on_translate_with_id(u64 id, void *block)
+{
+	on_translate(block, NULL);
+}
+
+static void on_exit_of_qemu(void)
 {
 	emit_coverage();
 	fflush(stdout);
+}
+
+/* Finds the line that --version prints. The first object is the program itself. */
+static int find_qemu_version(struct dl_phdr_info *program, size_t size, void *unused)
+{
+	static const char banner[] = "QEMU emulator version ";
+
+	for (int i = 0; i < program->dlpi_phnum; i++) {
+		const ElfW(Phdr) *segment = &program->dlpi_phdr[i];
+		const char *line;
+
+		if (segment->p_type != PT_LOAD || !(segment->p_flags & PF_R))
+			continue;
+		line = memmem((void *)(program->dlpi_addr + segment->p_vaddr), segment->p_filesz,
+		              banner, strlen(banner));
+		if (line && sscanf(line + strlen(banner), "%d.%d", &ready.qemu_major,
+		                   &ready.qemu_minor) == 2)
+			return 1;
+	}
+	fail("cannot find the version of this QEMU");
+	return 1;
+}
+
+/* No version of the interface is accepted by both QEMU 10.0 and 11.1, and QEMU tells its own only
+ * after it has checked ours. */
+__attribute__((constructor)) static void choose_interface(void)
+{
+	dl_iterate_phdr(find_qemu_version, NULL);
+	qemu_plugin_version = ready.qemu_major > 11 || (ready.qemu_major == 11 && ready.qemu_minor)
+	                              ? INTERFACE_WITHOUT_IDS
+	                              : INTERFACE_WITH_IDS;
 }
 
 int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **argv)
@@ -464,7 +504,10 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	receive(marks, size);
 	cpus = machine->cpus;
 	scoreboard = qemu_plugin_scoreboard_new(sizeof(struct counters));
-	qemu_plugin_register_vcpu_tb_trans_cb(id, on_translate);
+	if (qemu_plugin_version == INTERFACE_WITH_IDS)
+		qemu_plugin_register_vcpu_tb_trans_cb(id, on_translate_with_id, NULL);
+	else
+		qemu_plugin_register_vcpu_tb_trans_cb(id, on_translate, NULL);
 	qemu_plugin_register_atexit_cb(id, on_exit_of_qemu, NULL);
 	return 0;
 }

@@ -115,6 +115,25 @@ class KernelFaultsTest {
     }
 
     @Test
+    void twoCpusAreSkippedWhereTheyDoNotRepeat() throws IOException {
+        Finding race = new Finding(
+                Program.parse("setup cpus=2; mmap"),
+                new Failure(Failure.Source.OBSERVATION, "lost tags", 1, "none", "", null));
+        Files.writeString(regressions.resolve("race.cex"), new KernelCex("6.12", 4096, "none", race).print());
+
+        assertThat(Ran.of((Object[]) arguments("qemu-11", "--verbose", "--steps=200"))
+                        .words())
+                .contains(
+                        "SKIP races on two CPUs: they may not repeat in QEMU 11.1",
+                        "needs races on two CPUs: they may not repeat in QEMU 11.1");
+        assertThat(cache.resolve("arguments")).content().doesNotContain("-smp 2");
+
+        Files.delete(regressions.resolve("race.cex"));
+        Ran.of((Object[]) arguments("none", "--steps=200"));
+        assertThat(cache.resolve("arguments")).content().contains("-smp 2");
+    }
+
+    @Test
     void aPanicAtBootFailsWithItsStack() {
         Ran ran = check("panic");
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);

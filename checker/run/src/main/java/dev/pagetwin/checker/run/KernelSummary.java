@@ -185,7 +185,7 @@ final class KernelSummary {
             }
         }
         if (done.get("races on two CPUs") == 0) {
-            reasons.put("races on two CPUs", unreached);
+            reasons.putIfAbsent(Feature.TWO_CPUS.text(), unreached);
         }
         done.group("muted ").keySet().forEach(title -> reasons.put(title, "a known leak hid it for part of the run"));
         if (done.get("boots without zswap") == 0) {

@@ -54,6 +54,12 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
     }
 
     private @Nullable String refusal(Feature feature, Runner runner) {
+        if (feature == Feature.TWO_CPUS) {
+            Guest guest = runner.guest();
+            return guest.repeatsTwoCpus()
+                    ? null
+                    : "they may not repeat in QEMU " + guest.qemuVersion() + ", only in 10.0 and 10.1";
+        }
         long pmdSize = (long) pageSize << pmdOrder();
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
             return "pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest";

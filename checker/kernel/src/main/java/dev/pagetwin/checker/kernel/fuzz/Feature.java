@@ -113,7 +113,10 @@ public enum Feature {
     ZSWAP_STORE(
             "storing in zswap",
             "setup zswap=yes; mmap; store data=1; madvise.pageout; swapoff swap=loop; madvise.pageout",
-            "zswpout");
+            "zswpout"),
+
+    /** Depends on QEMU, and has no probe. */
+    TWO_CPUS("races on two CPUs", "", arg(Arg.CPUS));
 
     /** A call in a program with this setup. */
     record Use(Call setup, Call call, int pmdOrder) {

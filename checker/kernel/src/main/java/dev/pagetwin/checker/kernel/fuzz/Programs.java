@@ -92,7 +92,8 @@ final class Programs {
     }
 
     private boolean runnable(Program program) {
-        return (program.setup().get(Arg.CPUS) == cpus || !program.uses(Arg.RACE)) && kernel.lacks(program) == null;
+        return (program.setup().get(Arg.CPUS) == cpus || !program.uses(Arg.RACE))
+                && kernel.lacks(adapted(program)) == null;
     }
 
     private Program adapted(Program program) {

@@ -71,6 +71,7 @@ public final class Session implements Programs.Tester {
                 session.search(
                         new Programs(kernel, new Dice(campaign.seed() * 1_000_003 + task.number()), guide, session),
                         task,
+                        kernel.has(Feature.TWO_CPUS) ? 2 : 1,
                         campaign.guided());
             } catch (GuestException e) {
                 errors.add(String.valueOf(e.getMessage()));
@@ -81,9 +82,9 @@ public final class Session implements Programs.Tester {
     }
 
     /** A second CPU slows the guest and hides its page tables, so only the last part has one. */
-    private void search(Programs programs, Search.Task task, boolean guided) {
-        for (int cpus = 1; cpus <= 2; cpus++) {
-            long end = cpus == 1 ? task.calls() * 4 / 5 : task.calls();
+    private void search(Programs programs, Search.Task task, int maxCpus, boolean guided) {
+        for (int cpus = 1; cpus <= maxCpus; cpus++) {
+            long end = cpus < maxCpus ? task.calls() * 4 / 5 : task.calls();
             while (statistics.get(Statistics.SPENT) < end && !monitor.enough()) {
                 programs.next(cpus, guided);
                 if (runner.cost() >= nextLeakCheck) {

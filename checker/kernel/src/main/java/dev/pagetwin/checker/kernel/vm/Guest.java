@@ -31,6 +31,8 @@ public final class Guest implements AutoCloseable {
     private final Console console;
     private Trace boot = new Trace();
     private int pageSize;
+    private int qemuMajor;
+    private int qemuMinor;
     private boolean closed;
 
     private Guest(Sandbox sandbox, Process qemu) {
@@ -63,6 +65,19 @@ public final class Guest implements AutoCloseable {
     /** In bytes. */
     public int pageSize() {
         return pageSize;
+    }
+
+    /** Such as {@code 10.0}. */
+    public String qemuVersion() {
+        return qemuMajor + "." + qemuMinor;
+    }
+
+    /**
+     * Whether this QEMU would switch between two CPUs at the same instructions in every run. From 10.2 on, its RCU
+     * thread can end a CPU's turn by host time.
+     */
+    public boolean repeatsTwoCpus() {
+        return qemuMajor == 10 && qemuMinor < 2;
     }
 
     public boolean alive() {
@@ -123,6 +138,8 @@ public final class Guest implements AutoCloseable {
             ByteBuffer payload = next(Objects.checkIndex(header.getInt(), MAX_MESSAGE));
             if (type == Protocol.Message.READY) {
                 pageSize = payload.getInt();
+                qemuMajor = payload.getInt();
+                qemuMinor = payload.getInt();
                 break;
             }
             trace.add(type, call, payload);

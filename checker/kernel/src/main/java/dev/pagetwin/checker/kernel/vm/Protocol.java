@@ -43,6 +43,7 @@ public final class Protocol {
 
 
             struct request { int type, calls, races, profile; char path[PATH_SIZE]; };
+            struct ready { int page_size, qemu_major, qemu_minor; };
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
             struct result { long value, start, end, injected; };
             struct range { u64 address, size; };

@@ -25,7 +25,12 @@ public final class FakeQemu {
         while (true) {
             System.err.write(Protocol.END_OF_CONSOLE);
             System.err.flush();
-            send(Protocol.Message.READY, Protocol.buffer(new byte[4]).putInt(4096));
+            send(
+                    Protocol.Message.READY,
+                    Protocol.buffer(new byte[12])
+                            .putInt(4096)
+                            .putInt(fault.equals("qemu-11") ? 11 : 10)
+                            .putInt(1));
             ByteBuffer request = read(Protocol.request(Protocol.Request.SETTLE, "").length);
             if (request.getInt() != Protocol.Request.RUN.ordinal()) {
                 continue;
