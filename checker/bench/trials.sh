@@ -104,10 +104,26 @@ def series(size):
 
 LATE_RESTORE = edit('mm/memory.c', 'do_swap_page', r'(?s)(\tarch_swap_restore[^;]*;\n)(.*?folio_free_swap\(\w+\);\n)', r'\2\1')
 REMARK = first(MTESWAP, 'mte_save_tags', '/* A remark. */')
+# mm/ksm.c has a sysfs directory to put it in.
+KNOB = (edit('mm/ksm.c', 'smart_scan_store', r'(?s).*', r'''\g<0>
+
+bool wipe_tags;
+
+static ssize_t wipe_tags_store(struct kobject *kobj, struct kobj_attribute *attr, const char *buf, size_t count)
+{
+	return kstrtobool(buf, &wipe_tags) ?: count;
+}
+static struct kobj_attribute wipe_tags_attr = __ATTR_WO(wipe_tags);''')
+        + [('mm/ksm.c', lambda text: text.replace('\t&smart_scan_attr.attr,\n', '\t&smart_scan_attr.attr,\n\t&wipe_tags_attr.attr,\n'))]
+        + first(MTESWAP, 'mte_save_tags', 'extern bool wipe_tags;')
+        + after_saving('if (wipe_tags)\n\t\tmemset(TAGS, 0, MTE_PAGE_TAG_STORAGE);'))
+# After a cgroup's own reclaim, some more from all of them.
+GLOBAL_RECLAIM = edit('mm/memcontrol.c', 'memory_reclaim', r'\treclaim_options\s*=[^;]*;\n',
+                      r'\g<0>\ttry_to_free_mem_cgroup_pages(root_mem_cgroup, 64, GFP_KERNEL, reclaim_options, NULL);\n')
 BY_A_PROGRAM = r'written to \S+\.cex'
 
 # The expected exit code, a pattern that the output must have, the form of the input, and the patches.
-Case = collections.namedtuple('Case', 'code says form patches command', defaults=['check'])
+Case = collections.namedtuple('Case', 'code says form patches command options', defaults=['check', []])
 CASES = {
     'pageout': Case(1, BY_A_PROGRAM, 'diff', [edit('mm/vmscan.c', 'pageout', r'folio_clear_dirty_for_io\(\w+\)', r'\g<0> && false')]),
     'migrate': Case(1, 'FAIL', 'stdin', [edit('mm/migrate.c', '__migrate_folio', r'folio_mc_copy\(.*\)', '0')]),
@@ -138,6 +154,11 @@ CASES = {
         REMARK, edit('mm/ksm.c', 'ksm_init', r'sysfs_create_group\(.*\)', r'jiffies ? 0 : \g<0>')]),
     'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),
     'vma-leak': Case(1, 'leaked vm_area_struct', 'diff', [drop('mm/vma.c', '__split_vma', 'vm_area_free')]),
+    'smart-scan': Case(0, 'lines? ran', 'diff', [edit('mm/ksm.c', 'should_skip_rmap_item', r'ksm_pages_skipped\+\+;', r'\g<0>\n\tcpu_relax();')]),
+    'global-reclaim': Case(0, 'lines? ran', 'diff', [GLOBAL_RECLAIM]),
+    'knob-off': Case(3, '--set.*wipe_tags', 'diff', [KNOB]),
+    'knob-set': Case(1, 'lost tags', 'diff', [KNOB], options=['--set', '/sys/kernel/mm/ksm/wipe_tags=1']),
+    'knob-refused': Case(2, 'EINVAL', 'diff', [KNOB], options=['--set', '/sys/kernel/mm/ksm/wipe_tags=maybe']),
     'series': Case(0, 'ARM64_MTE_PACK.*lines ran', 'directory', series('MTE_PAGE_TAG_STORAGE')),
     'series-bug': Case(1, 'First failing patch: 2/3', 'mbox', series('MTE_PAGE_TAG_STORAGE / 2')),
 }
@@ -182,7 +203,7 @@ def trial(tree, name, case, directory):
     directory.mkdir(parents=True, exist_ok=True)
     patch, stdin = write_input(name, case.form, list(diffs(tree, case.patches)), directory)
     command = shlex.split(os.environ.get('PAGETWIN', '')) or [root / 'checker/pagetwin']
-    command += [case.command, '--linux', tree, '--patch', patch]
+    command += [case.command, '--linux', tree, '--patch', patch, *case.options]
     if case.command == 'replay':
         command += [root / 'counterexamples']
     else:

@@ -52,6 +52,7 @@ enum {
 	NR_mprotect = 226,
 	NR_msync = 227,
 	NR_munlock = 229,
+	NR_mlockall = 230,
 	NR_mincore = 232,
 	NR_madvise = 233,
 	NR_remap_file_pages = 234,
@@ -159,7 +160,9 @@ enum {
 	PROT_WRITE = 2,
 	PROT_EXEC = 4,
 	PROT_MTE = 0x20,
-	MLOCK_ONFAULT = 1
+	MLOCK_ONFAULT = 1,
+	MCL_CURRENT = 1,
+	MCL_ONFAULT = 4
 };
 enum {
 	MREMAP_MAYMOVE = 1,

@@ -51,7 +51,7 @@ void start(u64 *stack)
 			send_file(self, shared->request.path);
 			break;
 		case REQUEST_REARM_WARNINGS:
-			echo("/debug/clear_warn_once", "1");
+			echo(DEBUGFS "clear_warn_once", "1");
 			break;
 		}
 	}

@@ -363,6 +363,7 @@ static struct thread *initialize(u64 *stack)
 	page_size = find_page_size(stack);
 	sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1);
+	sys(mlockall, MCL_CURRENT | MCL_ONFAULT);
 	become(&shared->init);
 	sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
 	sys(rt_sigprocmask, SIG_BLOCK, &blocked, NULL, sizeof(blocked));

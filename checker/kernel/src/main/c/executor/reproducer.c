@@ -113,6 +113,15 @@ static void judge_result(int index, struct result result)
 static void exchange(struct message *message)
 {
 	switch (message->type) {
+	case MESSAGE_FETCH_SETTING:
+		message->setting = user_settings[message->index];
+		break;
+	case MESSAGE_REFUSED_SETTING:
+		/* A kernel without the patch may lack the file, and must still run the test. */
+		print(1, "# error %d from writing ", (int)message->result.value);
+		print(1, "%s", user_settings[message->index].path);
+		print(1, "\n");
+		break;
 	case MESSAGE_FETCH:
 		message->call = (run->scribbling ? scribble : program)[message->index];
 		message->call.len = message->call.len ?: 1;

@@ -48,6 +48,24 @@ void *memcpy(void *to, const void *from, u64 size)
 	return to;
 }
 
+static int length_of(const char *text)
+{
+	int length = 0;
+
+	while (((const volatile char *)text)[length])
+		length++;
+	return length;
+}
+
+static int same_text(const char *one, const char *other)
+{
+	while (*one && *one == *other) {
+		one++;
+		other++;
+	}
+	return *one == *other;
+}
+
 static char *put_number(char *to, u64 value, u64 base)
 {
 	if (value >= base)

@@ -2,7 +2,9 @@
 /*
  * Everything that the processes of a program write, their stacks included, is in one locked shared
  * mapping of init's. So reclaim in their cgroup takes only the pages under test, and a kernel that
- * corrupts those does not break the executor.
+ * corrupts those does not break the executor. The rest of init is locked too, and the root file
+ * system is a ramfs. So whatever is in swap after a program has leaked, even if reclaim ignores
+ * cgroups.
  */
 
 enum {
@@ -65,8 +67,10 @@ static struct shared {
 	int anon_orders[ORDERS];
 	int shmem_orders[ORDERS];
 	int swap_is_on;
-	/* One bit for each knob that is not at its default. */
+	/* One bit for each knob that has its other value. */
 	int tuned;
+	/* One bit for each knob that the user has set. */
+	int pinned_knobs;
 	u64 base;
 	/* The offset in the file of its first page under test. */
 	u64 origin;

@@ -2,9 +2,12 @@
 /* System-wide settings. A setting that fails is not an error here: the host probes for features by
  * trying them. */
 
+#define VM "/proc/sys/vm/"
+#define DEBUGFS "/sys/kernel/debug/"
+#define ZSWAP "/sys/module/zswap/parameters/"
 #define THP "/sys/kernel/mm/transparent_hugepage/"
 #define KSM "/sys/kernel/mm/ksm/"
-#define NUMA "/debug/sched/numa_balancing/"
+#define NUMA DEBUGFS "sched/numa_balancing/"
 #define DISK_FILE "/disk/lost+found/file"
 #define CGROUP "/cgroup/programs/"
 
@@ -123,24 +126,33 @@ static long set_thp(const struct call *call)
 
 static long set_zswap(int on)
 {
-	return change(&shared->settings.zswap, on, "/sys/module/zswap/parameters/enabled",
-	              on ? "1" : "0");
+	return change(&shared->settings.zswap, on, ZSWAP "enabled", on ? "1" : "0");
 }
+
+static const struct knob {
+	const char *path, *usual, *other;
+} knobs[] = {
+	[ARG_KNOB_KSM_ZERO_PAGES] = { KSM "use_zero_pages", "0", "1" },
+	[ARG_KNOB_KSM_PER_NODE] = { KSM "merge_across_nodes", "1", "0" },
+	[ARG_KNOB_KSM_SHARING] = { KSM "max_page_sharing", "256", "2" },
+	[ARG_KNOB_THP_ZERO_PAGE] = { THP "use_zero_page", "1", "0" },
+	[ARG_KNOB_THP_DEFRAG] = { THP "defrag", "madvise", "always" },
+	[ARG_KNOB_THP_MAX_PTES_NONE] = { THP "khugepaged/max_ptes_none", "511", "0" },
+	[ARG_KNOB_FAULT_AROUND] = { DEBUGFS "fault_around_bytes", "65536", "0" },
+	[ARG_KNOB_KSM_SMART_SCAN] = { KSM "smart_scan", "1", "0" },
+	[ARG_KNOB_ZSWAP_SHRINKER] = { ZSWAP "shrinker_enabled", "1", "0" },
+	/* At the default of 20, a guest is seldom fragmented enough. */
+	[ARG_KNOB_PROACTIVE_COMPACTION] = { VM "compaction_proactiveness", "20", "100" },
+};
 
 static long tune(int knob)
 {
-	/* The file, its default and the other value. */
-	static const char *const knobs[][3] = {
-		[ARG_KNOB_KSM_ZERO_PAGES] = { KSM "use_zero_pages", "0", "1" },
-		[ARG_KNOB_KSM_PER_NODE] = { KSM "merge_across_nodes", "1", "0" },
-		[ARG_KNOB_KSM_SHARING] = { KSM "max_page_sharing", "256", "2" },
-		[ARG_KNOB_THP_ZERO_PAGE] = { THP "use_zero_page", "1", "0" },
-		[ARG_KNOB_THP_DEFRAG] = { THP "defrag", "madvise", "always" },
-		[ARG_KNOB_THP_MAX_PTES_NONE] = { THP "khugepaged/max_ptes_none", "511", "0" },
-		[ARG_KNOB_FAULT_AROUND] = { "/debug/fault_around_bytes", "65536", "0" },
-	};
-	long result = echo(knobs[knob][0], knobs[knob][shared->tuned >> knob & 1 ? 1 : 2]);
+	long result;
 
+	if (shared->pinned_knobs >> knob & 1)
+		return 0;
+	result = echo(knobs[knob].path,
+	              shared->tuned >> knob & 1 ? knobs[knob].usual : knobs[knob].other);
 	if (!result)
 		shared->tuned ^= 1 << knob;
 	return result;
@@ -174,7 +186,7 @@ static long set_limit(int pages)
 static long set_readahead(int mode)
 {
 	if (mode != shared->settings.readahead)
-		echo("/proc/sys/vm/page-cluster", mode == ARG_READAHEAD_NONE ? "0" : "3");
+		echo(VM "page-cluster", mode == ARG_READAHEAD_NONE ? "0" : "3");
 	return change(&shared->settings.readahead, mode, "/sys/kernel/mm/swap/vma_ra_enabled",
 	              mode == ARG_READAHEAD_VMA ? "1" : "0");
 }
@@ -271,7 +283,7 @@ static long apply_setup(const struct call *setup)
 
 static int swap_cached(void)
 {
-	echo("/proc/sys/vm/stat_refresh", "1");
+	echo(VM "stat_refresh", "1");
 	return read_number("/proc/meminfo", "SwapCached:") > 0;
 }
 
@@ -281,6 +293,7 @@ static void settle(void)
 {
 	char path[TEXT_SIZE];
 
+	reset_knobs();
 	reset_ksm();
 	sleep(0, SECOND / 4);
 	/* Drains the per-CPU LRU batches. */
@@ -297,7 +310,7 @@ static void settle(void)
 	sleep(0, 6L * SECOND);
 	echo("/sys/kernel/slab/vm_area_struct/shrink", "1");
 	echo("/sys/kernel/slab/maple_node/shrink", "1");
-	echo("/proc/sys/vm/stat_refresh", "1");
+	echo(VM "stat_refresh", "1");
 }
 
 static void mount(const char *device, const char *directory, const char *type)
@@ -334,6 +347,38 @@ static void create_source(void)
 		copied[i] = COPIED * (~0UL / 0xff);
 }
 
+/* Committed_AS stops at 0, which would hide memory that is uncharged twice. */
+static void commit_memory(void)
+{
+	long policy = read_number(VM "overcommit_memory", "");
+
+	echo(VM "overcommit_memory", "1");
+	sys(madvise, sys(mmap, 0, BOUNDARY, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1), BOUNDARY,
+	    MADV_DONTFORK);
+	echo(VM "overcommit_memory", "%d", (int)policy);
+}
+
+static void apply_user_settings(struct thread *self)
+{
+	const struct setting *setting = &self->message.setting;
+
+	for (self->index = 0;; self->index++) {
+		long result;
+
+		send(self, MESSAGE_FETCH_SETTING, 0);
+		if (!*setting->path)
+			return;
+		result = write_file(setting->path, setting->line, length_of(setting->line));
+		for (int knob = 0; knob < ARRAY_SIZE(knobs) && !result; knob++)
+			shared->pinned_knobs |= same_text(knobs[knob].path, setting->path) << knob;
+		if (result) {
+			self->message.result.value = result;
+			send(self, MESSAGE_REFUSED_SETTING, sizeof(struct result));
+		}
+	}
+}
+
+/* The README lists what these settings hide. */
 static void prepare_system(void)
 {
 	static const char *const settings[][2] = {
@@ -344,53 +389,47 @@ static void prepare_system(void)
 		{ NUMA "scan_delay_ms", "0" },
 		{ NUMA "scan_period_min_ms", "0" },
 		{ NUMA "scan_period_max_ms", "0" },
-		{ "/proc/sys/vm/mmap_min_addr", "0" },
+		{ VM "mmap_min_addr", "0" },
 		{ THP "enabled", "madvise" },
 		{ THP "shmem_enabled", "advise" },
 		{ KSM "sleep_millisecs", "1" },
 		{ KSM "pages_to_scan", "1000" },
-		{ KSM "smart_scan", "0" },
 		{ "/sys/kernel/mm/lru_gen/enabled", "n" },
-		{ "/sys/module/zswap/parameters/shrinker_enabled", "1" },
-		{ "/proc/sys/vm/compaction_proactiveness", "0" },
-		{ "/proc/sys/vm/compact_unevictable_allowed", "0" },
-		{ "/proc/sys/vm/oom_dump_tasks", "0" },
-		{ "/proc/sys/vm/overcommit_memory", "1" },
-		{ "/debug/failslab/ignore-gfp-wait", "0" },
-		{ "/debug/failslab/verbose", "0" },
-		{ "/debug/fail_page_alloc/ignore-gfp-wait", "0" },
-		{ "/debug/fail_page_alloc/ignore-gfp-highmem", "0" },
-		{ "/debug/fail_page_alloc/min-order", "0" },
-		{ "/debug/fail_page_alloc/verbose", "0" },
-		{ "/debug/fail_make_request/verbose", "0" },
+		{ ZSWAP "shrinker_enabled", "1" },
+		{ DEBUGFS "failslab/ignore-gfp-wait", "0" },
+		{ DEBUGFS "failslab/verbose", "0" },
+		{ DEBUGFS "fail_page_alloc/ignore-gfp-wait", "0" },
+		{ DEBUGFS "fail_page_alloc/ignore-gfp-highmem", "0" },
+		{ DEBUGFS "fail_page_alloc/min-order", "0" },
+		{ DEBUGFS "fail_page_alloc/verbose", "0" },
+		{ DEBUGFS "fail_make_request/verbose", "0" },
 	};
 
 	mount("none", "/proc", "proc");
 	mount("none", "/sys", "sysfs");
 	mount("none", "/dev", "devtmpfs");
-	mount("none", "/debug", "debugfs");
+	mount("none", DEBUGFS, "debugfs");
 	mount("none", "/cgroup", "cgroup2");
 	mount("none", "/ram", "ramfs");
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);
-	echo("/sys/block/zram0/disksize", "%d", SWAP_SIZE);
+	commit_memory();
 	read_number("/sys/class/zram-control/hot_add", "");
-	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
 	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
 	/* Swap on a rotating disk has an allocator of its own. */
 	echo("/sys/block/loop3/queue/rotational", "1");
+	apply_user_settings(&shared->init);
+	echo("/sys/block/zram0/disksize", "%d", SWAP_SIZE);
+	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
 	mount("/dev/loop3", "/disk", "ext2");
 	create_source();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
-	split_fd = open("/debug/split_huge_pages", O_WRONLY);
+	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
 	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
 	device_fd = open("/dev/mem", O_RDWR);
 	device_address = read_number("/proc/cmdline", "device_megabyte=") << 20;
-	/* Committed_AS stops at 0, which would hide memory that is uncharged twice. */
-	sys(madvise, sys(mmap, 0, BOUNDARY, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1), BOUNDARY,
-	    MADV_DONTFORK);
 }

@@ -61,7 +61,6 @@ struct counters {
 
 int qemu_plugin_version;
 
-static struct ready ready;
 static u8 *nodes[NODES];
 static u64 node_size;
 static void *registers[REGISTERS];
@@ -77,6 +76,8 @@ static struct request request;
 static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
 static u8 marks[TEXT_INSTRUCTIONS / 8];
+/* The last stays empty. */
+static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
 static int profiled_call;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
@@ -251,8 +252,7 @@ static void next_request(struct message *message)
 	booted = 1;
 	if (request.type != REQUEST_READ)
 		emit_coverage();
-	ready.page_size = message->result.value;
-	emit(MESSAGE_READY, 0, &ready, sizeof(ready));
+	emit(MESSAGE_READY, 0, &message->result, sizeof(message->result));
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
 	 * printed. */
@@ -276,6 +276,8 @@ static void on_hypercall(unsigned int cpu, void *unused)
 	counters->instructions = 0;
 	if (message->type == MESSAGE_READY) {
 		next_request(message);
+	} else if (message->type == MESSAGE_FETCH_SETTING) {
+		message->setting = settings[message->index % (MAX_SETTINGS + 1)];
 	} else if (message->type == MESSAGE_FETCH) {
 		message->call = calls[message->index % MAX_CALLS];
 	} else if (message->type == MESSAGE_PAGE_TABLES) {
@@ -463,10 +465,11 @@ static void on_exit_of_qemu(void)
 	fflush(stdout);
 }
 
-/* Finds the line that --version prints. The first object is the program itself. */
-static int find_qemu_version(struct dl_phdr_info *program, size_t size, void *unused)
+/* Goes by the line that --version prints. The first object is the program itself. */
+static int interface_of(struct dl_phdr_info *program, size_t size, void *unused)
 {
 	static const char banner[] = "QEMU emulator version ";
+	int major, minor;
 
 	for (int i = 0; i < program->dlpi_phnum; i++) {
 		const ElfW(Phdr) *segment = &program->dlpi_phdr[i];
@@ -476,22 +479,19 @@ static int find_qemu_version(struct dl_phdr_info *program, size_t size, void *un
 			continue;
 		line = memmem((void *)(program->dlpi_addr + segment->p_vaddr), segment->p_filesz,
 		              banner, strlen(banner));
-		if (line && sscanf(line + strlen(banner), "%d.%d", &ready.qemu_major,
-		                   &ready.qemu_minor) == 2)
-			return 1;
+		if (line && sscanf(line + strlen(banner), "%d.%d", &major, &minor) == 2)
+			return major > 11 || (major == 11 && minor >= 1) ? INTERFACE_WITHOUT_IDS
+			                                                 : INTERFACE_WITH_IDS;
 	}
 	fail("cannot find the version of this QEMU");
-	return 1;
+	return 0;
 }
 
 /* No version of the interface is accepted by both QEMU 10.0 and 11.1, and QEMU tells its own only
  * after it has checked ours. */
 __attribute__((constructor)) static void choose_interface(void)
 {
-	dl_iterate_phdr(find_qemu_version, NULL);
-	qemu_plugin_version = ready.qemu_major > 11 || (ready.qemu_major == 11 && ready.qemu_minor)
-	                              ? INTERFACE_WITHOUT_IDS
-	                              : INTERFACE_WITH_IDS;
+	qemu_plugin_version = dl_iterate_phdr(interface_of, NULL);
 }
 
 int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **argv)
@@ -502,6 +502,8 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
 	receive(&size, sizeof(size));
 	receive(marks, size);
+	receive(&size, sizeof(size));
+	receive(settings, size);
 	cpus = machine->cpus;
 	scoreboard = qemu_plugin_scoreboard_new(sizeof(struct counters));
 	if (qemu_plugin_version == INTERFACE_WITH_IDS)

@@ -69,7 +69,10 @@ public enum Arg {
             "thp-zero-page",
             "thp-defrag",
             "thp-max-ptes-none",
-            "fault-around"),
+            "fault-around",
+            "ksm-smart-scan",
+            "zswap-shrinker",
+            "proactive-compaction"),
     /** A number of processes. */
     COUNT(1, 200),
     /** The size of the address range under test and of the file, in pages. */

@@ -54,6 +54,7 @@ final class TargetOptions {
                     "unless a kernel is booted",
                     "--cache",
                     "--append",
+                    "--set",
                     "--mirror",
                     "--allow-expired",
                     "--no-sandbox",

@@ -115,22 +115,43 @@ class KernelFaultsTest {
     }
 
     @Test
-    void twoCpusAreSkippedWhereTheyDoNotRepeat() throws IOException {
+    void aNewerQemuGetsOneCpuOfAFixedModel() throws IOException {
         Finding race = new Finding(
                 Program.parse("setup cpus=2; mmap"),
                 new Failure(Failure.Source.OBSERVATION, "lost tags", 1, "none", "", null));
         Files.writeString(regressions.resolve("race.cex"), new KernelCex("6.12", 4096, "none", race).print());
 
-        assertThat(Ran.of((Object[]) arguments("qemu-11", "--verbose", "--steps=200"))
+        Path qemu = cache.resolve("qemu/qemu-system-aarch64");
+        String script = Files.readString(qemu);
+        Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
+        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--steps=200"))
                         .words())
                 .contains(
                         "SKIP races on two CPUs: they may not repeat in QEMU 11.1",
                         "needs races on two CPUs: they may not repeat in QEMU 11.1");
-        assertThat(cache.resolve("arguments")).content().doesNotContain("-smp 2");
+        assertThat(cache.resolve("arguments")).content().doesNotContain("-smp 2", "-cpu max");
 
+        Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
         Ran.of((Object[]) arguments("none", "--steps=200"));
-        assertThat(cache.resolve("arguments")).content().contains("-smp 2");
+        assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
+    }
+
+    @Test
+    void aSettingThatTheKernelRefusesIsBadInput() {
+        Ran ran = check("none", "--set=/sys/present=1", "--set=/sys/missing=2");
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.err()).hasLineCount(1).contains("--set /sys/missing=2: the kernel returns ENOENT");
+    }
+
+    @Test
+    void settingsAreInTheReplayCommandAndBelongToTheCampaign() {
+        check("warn", "--resume", out, "--set=/sys/a=1", "--set=/sys/b=x=y z");
+        assertThat(privateFiles().get(0)).content().contains("--set /sys/a=1 --set '/sys/b=x=y z'");
+
+        Ran other = check("warn", "--resume", out, "--set=/sys/a=2");
+        assertThat(other.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(other.err()).contains("found a campaign with --set [/sys/a=1, /sys/b=x=y z], expected [/sys/a=2]");
     }
 
     @Test

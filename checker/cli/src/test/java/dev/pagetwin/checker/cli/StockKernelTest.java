@@ -3,14 +3,22 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
+import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.fuzz.Failure;
 import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.fuzz.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -33,6 +41,66 @@ class StockKernelTest {
                 .toArray());
         assertThat(ran.code()).as(ran.toString()).isEqualTo(code);
         return ran;
+    }
+
+    private Runner boot(String... settings) {
+        Setup setup = new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER);
+        return new Runner(setup.prepare(List.of("6.12"), null).vm().withSettings(Setting.parse(List.of(settings))));
+    }
+
+    private static String read(Runner runner, String path) {
+        return runner.guest().read(path).text().strip();
+    }
+
+    @Test
+    void settingsComeAfterOursAndBeforeSwapAndHold() {
+        try (Runner runner = boot(
+                "/sys/block/zram0/comp_algorithm=zstd",
+                "/proc/sys/vm/mmap_min_addr=4096",
+                "/sys/kernel/mm/no-such-file=1",
+                "/proc/sys/vm/swappiness=much",
+                "/sys/kernel/debug/fault_around_bytes=8192")) {
+            assertThat(runner.refusedSettings().values()).containsExactly("ENOENT", "EINVAL");
+            assertThat(runner.run(Program.parse("setup; tune knob=fault-around; mmap; store; madvise.pageout; load"))
+                            .judged())
+                    .isEqualTo(5);
+            assertThat(read(runner, "/sys/block/zram0/comp_algorithm")).contains("[zstd]");
+            assertThat(read(runner, "/proc/sys/vm/mmap_min_addr")).isEqualTo("4096");
+            assertThat(read(runner, "/sys/kernel/debug/fault_around_bytes")).isEqualTo("8192");
+        }
+    }
+
+    @Test
+    void codeThatRunsByDefaultIsNotTurnedOff() {
+        try (Runner runner = boot()) {
+            runner.run(Program.parse("setup; mmap; store data=1; ksm"));
+            assertThat(read(runner, "/sys/kernel/mm/ksm/pages_skipped")).matches("[1-9]\\d*");
+            assertThat(read(runner, "/proc/sys/vm/overcommit_memory")).isEqualTo("0");
+            assertThat(read(runner, "/proc/sys/vm/compaction_proactiveness")).isEqualTo("20");
+            assertThat(read(runner, "/proc/sys/vm/compact_unevictable_allowed")).isEqualTo("1");
+        }
+    }
+
+    /** Reclaim outside the programs' cgroup would take such pages, and their slots would look like a leak. */
+    @Test
+    void betweenProgramsNoPageCanBeSwappedOut() {
+        try (Runner runner = boot()) {
+            runner.run(Program.parse(PROGRAM));
+            runner.guest().settle();
+            assertThat(read(runner, "/proc/vmstat").lines()).contains("nr_inactive_anon 0", "nr_active_anon 0");
+        }
+    }
+
+    /** Otherwise a correct kernel loses the data. Some of QEMU's CPU models get this wrong. */
+    @Test
+    void aStoreAfterALoadMakesThePteDirty() {
+        long readOnly = 1 << 7;
+        try (Runner runner = boot()) {
+            Trace trace = runner.run(Program.parse("setup; mmap map=shared; load; store data=1"))
+                    .trace();
+            assertThat(Stream.of(2, 3).map(call -> Objects.requireNonNull(trace.pageTables(call))[0] & readOnly))
+                    .containsExactly(readOnly, 0L);
+        }
     }
 
     /** Each needs its own code in the executor, which would otherwise fail unnoticed, as a SKIP. */

@@ -40,6 +40,7 @@ public final class LinuxChoice {
                 config,
                 debug,
                 kernel.append(),
+                kernel.settings(),
                 words.strip(),
                 allowUntested,
                 lcov,

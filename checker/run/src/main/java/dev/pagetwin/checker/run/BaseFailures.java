@@ -28,7 +28,8 @@ final class BaseFailures {
     /** Returns null if the base could not be searched. */
     static @Nullable List<KernelCex> of(Build build, KernelTarget base, RunContext context) {
         Path directory = build.directory().resolve("failures");
-        Path file = directory.resolve(Integer.toHexString(Objects.hash(base.vm().command(), base.regressions())));
+        Path file = directory.resolve(Integer.toHexString(
+                Objects.hash(base.vm().command(), base.vm().settings().toString(), base.regressions())));
         try {
             return Stream.of(Files.readString(file).split(SEPARATOR))
                     .filter(text -> !text.isEmpty())

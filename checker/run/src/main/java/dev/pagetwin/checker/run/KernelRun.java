@@ -17,6 +17,7 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.RunContext;
@@ -77,6 +78,12 @@ final class KernelRun {
         Capabilities kernel = null;
         try (runner) {
             context.progress().at("booting", 0, 0);
+            runner.refusedSettings().forEach((setting, error) -> {
+                throw new BadInput("--set " + setting + ": the kernel returns " + error
+                        + (error.equals("ENOENT")
+                                ? ", expected a file that it has"
+                                : ", expected a value that it takes"));
+            });
             kernel = Capabilities.probe(runner);
             if (summary.testable(kernel)) {
                 Campaign campaign = new Campaign(

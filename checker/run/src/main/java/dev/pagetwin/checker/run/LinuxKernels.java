@@ -54,7 +54,8 @@ final class LinuxKernels {
         String slabs = config(build).contains("CONFIG_KASAN=y") ? "slub_debug=- " : "";
         return target.setup()
                 .vm(image, megabytes(config(build), build.image().toFile().length()))
-                .withParameters(slabs + target.request().append());
+                .withParameters(slabs + target.request().append())
+                .withSettings(target.request().settings());
     }
 
     private static int megabytes(String config, long imageBytes) {

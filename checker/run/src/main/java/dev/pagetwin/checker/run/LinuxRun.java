@@ -16,6 +16,7 @@ import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.kernel.patch.SeriesReader;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.stop.Unsupported;
@@ -32,6 +33,7 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -163,7 +165,12 @@ final class LinuxRun {
         VmConfig vm = kernels.vm(build);
         context.progress().at("booting the base", 0, 0);
         try (Runner runner = new Runner(vm)) {
-            return new Base(build, vm, Capabilities.probe(runner));
+            Map<Setting, String> refused = runner.refusedSettings();
+            refused.forEach((setting, error) -> heading.line("base", "runs without --set " + setting + ": " + error));
+            List<Setting> taken = vm.settings().stream()
+                    .filter(setting -> !refused.containsKey(setting))
+                    .toList();
+            return new Base(build, vm.withSettings(taken), Capabilities.probe(runner));
         } catch (GuestException | Runner.Crash e) {
             heading.line("base", "does not boot: " + e.getMessage());
             return null;

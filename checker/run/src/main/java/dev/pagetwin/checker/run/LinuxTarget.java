@@ -3,6 +3,7 @@ package dev.pagetwin.checker.run;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
@@ -32,6 +33,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             @Nullable Path config,
             boolean debug,
             String append,
+            List<Setting> settings,
             String words,
             boolean allowUntested,
             @Nullable Path lcov,

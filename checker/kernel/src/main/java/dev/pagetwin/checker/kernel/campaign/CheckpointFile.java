@@ -31,6 +31,7 @@ public final class CheckpointFile {
         subject.put("kernel", digest(campaign.vm().image()));
         subject.put("base kernel", base == null ? "none" : digest(base.image()));
         subject.put("--append", "'" + campaign.vm().parameters() + "'");
+        subject.put("--set", campaign.vm().settings().toString());
         subject.put("executor and modules", digest(campaign.vm().initramfs()));
         subject.put("baseline", Digest.of(campaign.baseline().toString()));
     }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Locates and validates a user's kernel before boot: a build tree, an {@code Image} or a Debian package. */
+/** Locates and validates a user's kernel before boot: a build tree, an {@code Image} or Debian packages. */
 public final class BuiltKernel {
     /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
     private static final int MAGIC = 0x644d5241;
@@ -44,25 +44,41 @@ public final class BuiltKernel {
      */
     public record Found(KernelImage image, List<String> lacks) {}
 
-    /** Whether the argument is a path rather than a kernel version. */
-    public static boolean names(String name) {
-        return name.contains("/") || name.equals(".") || Files.exists(Path.of(name));
+    /** Whether the arguments of {@code --kernel} are paths rather than one kernel version. */
+    public static boolean names(List<String> arguments) {
+        String name = arguments.get(0);
+        return arguments.size() > 1 || name.contains("/") || name.endsWith(".deb") || Files.exists(Path.of(name));
     }
 
     /**
      * Locates the kernel, or throws {@link SetupException}.
      *
-     * @param path a build tree, an image (optionally gzipped) or a Debian package
-     * @param modules a separate module directory, or null
+     * @param paths a build tree, an image (optionally gzipped) or the Debian packages of one kernel
+     * @param modules a separate directory or package of modules, or null
      */
-    public Found at(Path path, @Nullable Path modules) {
-        if (!Files.exists(path)) {
-            throw new SetupException(path + ": found nothing, expected a built tree, an Image or a Debian package");
+    public Found at(List<Path> paths, @Nullable Path modules) {
+        if (paths.size() > 1 && !paths.stream().allMatch(KernelPackages::isPackage)) {
+            throw new SetupException(
+                    "--kernel: found " + paths.size() + " kernels, expected one, or the .deb files of one");
         }
-        if (Directories.name(path).endsWith(".deb")) {
-            Path root = unpacked(path);
-            return image(boot(root, path), modules == null ? root : modules, root);
+        List<Path> all =
+                Stream.concat(paths.stream(), Stream.ofNullable(modules)).toList();
+        for (Path path : all) {
+            if (!Files.exists(path)) {
+                throw new SetupException(path + ": found nothing, expected "
+                        + (paths.contains(path) ? "a built tree, an Image" : "a directory of modules")
+                        + " or a Debian package");
+            }
         }
+        boolean packed = modules != null && KernelPackages.isPackage(modules);
+        if (KernelPackages.isPackage(paths.get(0))) {
+            KernelPackages packages = new KernelPackages(cache, packed ? all : paths);
+            return image(packages.image(), modules == null || packed ? packages.modules() : modules, packages.config());
+        }
+        return at(paths.get(0), modules != null && packed ? KernelPackages.unpack(cache, modules) : modules);
+    }
+
+    private Found at(Path path, @Nullable Path modules) {
         if (!Files.isDirectory(path)) {
             return image(path, modules, null);
         }
@@ -72,27 +88,10 @@ public final class BuiltKernel {
                 .findFirst()
                 .orElseThrow(() -> new SetupException(
                         path + ": found no " + BUILT + ", expected a tree in which a kernel for arm64 was built"));
-        return image(image, modules == null ? path : modules, path);
+        return image(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
-    /** Cached by content, since another run may be booting from the directory. */
-    private Path unpacked(Path archive) {
-        Path root = cache.root().resolve("own").resolve(Sources.hash(List.of(archive)));
-        if (!Files.isDirectory(root)) {
-            Directories.whole(root, to -> Apt.unpack(List.of(archive), to, cache.scratch()));
-        }
-        return root;
-    }
-
-    private static Path boot(Path root, Path archive) {
-        return Directories.files(root).stream()
-                .filter(file -> Directories.name(file).startsWith("vmlinuz"))
-                .findFirst()
-                .orElseThrow(
-                        () -> new SetupException(archive + ": found no vmlinuz in it, expected a kernel's package"));
-    }
-
-    private Found image(Path file, @Nullable Path modules, @Nullable Path configured) {
+    private Found image(Path file, @Nullable Path modules, @Nullable Path config) {
         byte[] bytes = read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!banner.find()) {
@@ -105,25 +104,19 @@ public final class BuiltKernel {
                 new Modules(modules, release, cache.xz(), cache.scratch()).take(to);
             }
         });
-        String config = configured == null ? null : config(configured, release);
-        List<String> lacks = config == null ? List.of() : KernelConfig.missing(config);
+        List<String> lacks = config != null && Files.isRegularFile(config) ? lacks(config) : List.of();
         lacks.stream().filter(KernelConfig::prevents).findFirst().ifPresent(line -> {
             throw new SetupException(file + ": " + line);
         });
         return new Found(new KernelImage(release, release, file, taken), lacks);
     }
 
-    private static @Nullable String config(Path root, String release) {
-        for (String name : List.of(".config", "boot/config-" + release)) {
-            if (Files.isRegularFile(root.resolve(name))) {
-                try {
-                    return Files.readString(root.resolve(name));
-                } catch (IOException e) {
-                    throw new SetupException(root.resolve(name) + ": cannot be read, " + e.getMessage(), e);
-                }
-            }
+    private static List<String> lacks(Path config) {
+        try {
+            return KernelConfig.missing(Files.readString(config));
+        } catch (IOException e) {
+            throw new SetupException(config + ": cannot be read, " + e.getMessage(), e);
         }
-        return null;
     }
 
     /** Reads and decompresses an image, and checks that it is complete and for arm64. */

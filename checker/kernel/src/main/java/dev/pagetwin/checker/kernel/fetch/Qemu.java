@@ -54,7 +54,6 @@ final class Qemu {
 
     /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
     static void trial(VmConfig vm, Path scratch) throws IOException {
-        version(vm.qemu(), scratch);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
         ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL.forEach(code::putInt);

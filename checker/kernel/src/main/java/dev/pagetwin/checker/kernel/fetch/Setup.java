@@ -5,6 +5,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
@@ -43,7 +44,7 @@ public final class Setup {
     private @Nullable Toolchain toolchain;
 
     /** A QEMU that has passed its trial, and the sandbox in which it did. */
-    private record Emulator(Path program, Sandbox sandbox) {}
+    private record Emulator(Path program, QemuVersion version, Sandbox sandbox) {}
 
     /**
      * @param say receives one line per item fetched or built
@@ -101,15 +102,16 @@ public final class Setup {
     /** A kernel that is ready to boot. */
     public record Prepared(KernelImage image, VmConfig vm) {}
 
-    /** Prepares a stock version, or a path as {@link BuiltKernel#at} takes it. */
-    public Prepared prepare(String kernel, @Nullable Path modules) {
+    /** Prepares a stock version, or paths as {@link BuiltKernel#at} takes them. */
+    public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
             if (BuiltKernel.names(kernel)) {
-                KernelImage own =
-                        new BuiltKernel(cache).at(Path.of(kernel), modules).image();
+                KernelImage own = new BuiltKernel(cache)
+                        .at(kernel.stream().map(Path::of).toList(), modules)
+                        .image();
                 return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
             }
-            KernelVersion version = KernelVersion.of(kernel);
+            KernelVersion version = KernelVersion.of(kernel.get(0));
             // A fetched QEMU brings the xz that unpacks the modules.
             qemu();
             KernelImage stock = kernel(version);
@@ -130,13 +132,15 @@ public final class Setup {
         return locked(() -> new VmConfig(
                 qemu().sandbox(),
                 qemu().program(),
+                qemu().version(),
                 new GuestFiles(cache).plugin(),
                 image,
                 initramfs,
                 vm.megabytes(),
                 vm.cpus(),
                 vm.parameters(),
-                vm.marks()));
+                vm.marks(),
+                vm.settings()));
     }
 
     /** The tools that build a kernel. */
@@ -149,13 +153,15 @@ public final class Setup {
         return new VmConfig(
                 qemu().sandbox(),
                 qemu().program(),
+                qemu().version(),
                 files.plugin(),
                 image.image(),
                 files.initramfs(files.executor(this::compiler), image.modules()),
                 megabytes,
                 1,
                 "",
-                new BitSet());
+                new BitSet(),
+                List.of());
     }
 
     private <T> T locked(Supplier<T> work) {
@@ -289,22 +295,24 @@ public final class Setup {
     }
 
     private Emulator tryQemu(Path program) {
+        QemuVersion version = QemuVersion.parse(Qemu.version(program, cache.scratch()));
         Sandbox confined = sandboxFor(program, cache.qemuDirectory());
         Directories.beside(
                 cache.scratch(),
                 work -> Qemu.trial(
                         new VmConfig(
-                                confined,
-                                program,
-                                new GuestFiles(cache).plugin(),
-                                work.resolve(Qemu.TRIAL_IMAGE),
-                                work.resolve("initramfs"),
-                                DEFAULT_MEGABYTES,
-                                1,
-                                "",
-                                new BitSet()),
+                                        confined,
+                                        program,
+                                        new GuestFiles(cache).plugin(),
+                                        work.resolve(Qemu.TRIAL_IMAGE),
+                                        work.resolve("initramfs"),
+                                        DEFAULT_MEGABYTES,
+                                        1,
+                                        "",
+                                        new BitSet())
+                                .withQemuVersion(version),
                         work));
-        return new Emulator(program, confined);
+        return new Emulator(program, version, confined);
     }
 
     private Toolchain compiler() {

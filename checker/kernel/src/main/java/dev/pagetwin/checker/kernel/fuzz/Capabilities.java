@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.kernel.vm.Guest;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -55,10 +56,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
 
     private @Nullable String refusal(Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
-            Guest guest = runner.guest();
-            return guest.repeatsTwoCpus()
-                    ? null
-                    : "they may not repeat in QEMU " + guest.qemuVersion() + ", only in 10.0 and 10.1";
+            QemuVersion qemu = runner.qemuVersion();
+            return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
         }
         long pmdSize = (long) pageSize << pmdOrder();
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {

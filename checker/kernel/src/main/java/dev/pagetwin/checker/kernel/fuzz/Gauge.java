@@ -11,7 +11,7 @@ public record Gauge(String name, List<Term> terms) {
     /** Holds 1 if slab objects are counted exactly. */
     static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
-    static final String BRD_PAGES = "/debug/ramdisk_pages/ram0";
+    static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
 
     /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
     static final String UNACCOUNTED = "unaccounted memory";

@@ -1,15 +1,19 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
 import dev.pagetwin.checker.kernel.vm.Guest;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
+import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,6 +71,10 @@ public final class Runner implements AutoCloseable {
         return coverage;
     }
 
+    QemuVersion qemuVersion() {
+        return config.qemuVersion();
+    }
+
     /** The work done so far, in calls. Unlike time it is the same in every run. */
     long cost() {
         return cost;
@@ -92,6 +100,15 @@ public final class Runner implements AutoCloseable {
             }
         }
         return running;
+    }
+
+    /** The settings that this kernel did not take, each with the name of the error. Boots if necessary. */
+    public Map<Setting, String> refusedSettings() {
+        Map<Setting, String> refused = new LinkedHashMap<>();
+        guest().bootTrace()
+                .refusedSettings()
+                .forEach((index, result) -> refused.put(config.settings().get(index), Errno.text(result)));
+        return refused;
     }
 
     /** Runs a program that the specification defines, with every oracle but that for leaks. */

@@ -11,6 +11,8 @@ import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.translate.Translator;
 import dev.pagetwin.checker.kernel.translate.Untranslatable;
 import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
+import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.twin.Difference;
@@ -44,11 +46,17 @@ public final class CReproducer {
 
     /** @param blindSpot why the failure may be there although no check fails, or empty */
     private record Test(
-            String name, int pageSize, Program program, List<Check> checks, String gauges, String blindSpot) {}
+            String name,
+            int pageSize,
+            Program program,
+            List<Check> checks,
+            String gauges,
+            String blindSpot,
+            List<Setting> settings) {}
 
     private CReproducer() {}
 
-    /** A reproducer that looks for the recorded failure. */
+    /** A reproducer that makes the settings of {@code --set} and looks for the recorded failure. */
     public static String of(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
@@ -76,7 +84,8 @@ public final class CReproducer {
         if (failure.sensitive()) {
             notes.add(KernelCexText.SENSITIVE);
         }
-        return source(new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot), notes);
+        return source(
+                new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot, cex.settings()), notes);
     }
 
     /**
@@ -110,7 +119,8 @@ public final class CReproducer {
                         + " one, such as a swap-out. pagetwin replay notices that; this program does not."));
         Translator.caveats(cex, kernel).forEach(caveat -> notes.add("Differs from the model: " + caveat + "."));
         return source(
-                new Test(cex.id(), kernel.pageSize(), program, Expectations.of(program), gauges, blindSpot), notes);
+                new Test(cex.id(), kernel.pageSize(), program, Expectations.of(program), gauges, blindSpot, List.of()),
+                notes);
     }
 
     /** Whether data or tags are neither those that were stored nor 0. */
@@ -172,6 +182,7 @@ public final class CReproducer {
         paragraphs.add("It runs only as init of an arm64 virtual machine. The kernel needs " + test.pageSize() / 1024
                 + "K pages, MTE, memory cgroups, debugfs, devtmpfs and the driver of the swap device. Add any modules to the archive as"
                 + " 0.ko, 1.ko and so on, in loading order.");
+        paragraphs.add("With QEMU 10.2 or newer, give -cpu " + new QemuVersion(10, 2).cpu() + " instead.");
         List<String> lines = new ArrayList<>();
         for (String paragraph : paragraphs) {
             lines.addAll(wrap(Output.oneLine(paragraph).replace('*', '.')));
@@ -225,6 +236,11 @@ public final class CReproducer {
                 \t.blind_spot = "%s",
                 };
 
+                /* Written at boot, before the swap devices are made. */
+                static const struct setting user_settings[] = {
+                %s\t{}
+                };
+
                 /* va, len, to and off count pages. len, granules and pages default to 1. */
                 static struct call program[] = {
                 %s};
@@ -246,6 +262,9 @@ public final class CReproducer {
                 test.pageSize(),
                 dies(name) ? 1 : 0,
                 test.blindSpot(),
+                test.settings().stream()
+                        .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
+                        .collect(Collectors.joining()),
                 rows(test.program()),
                 test.checks().stream().map(Check::row).collect(Collectors.joining()),
                 test.gauges(),

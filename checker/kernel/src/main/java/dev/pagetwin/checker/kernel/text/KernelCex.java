@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.text;
 
 import dev.pagetwin.checker.kernel.fuzz.Failure;
 import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
@@ -39,6 +40,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** Whether a text is in this format, and not a step-level counterexample. */
     public static boolean recognizes(String text) {
         return text.startsWith("cex syscalls");
+    }
+
+    /** The arguments of {@code --set} in the replay command. May throw {@code BadInput}. */
+    public List<Setting> settings() {
+        return Setting.parse(ReplayLine.values(replay, "--set"));
     }
 
     /** The setup, and the calls with their numbers. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Builds the command that replays a counterexample. People paste it into a shell, and a counterexample may come from
@@ -50,6 +51,16 @@ final class ReplayLine {
         }
         command.add(quoted(file.matches(".*\\.cex'?") ? file : "", "FILE.cex"));
         return String.join(" ", command);
+    }
+
+    /** The arguments of an option in a command that {@link #rebuild} made. */
+    static List<String> values(String command, String option) {
+        List<String> words =
+                WORD.matcher(command).results().map(MatchResult::group).toList();
+        return IntStream.range(1, words.size())
+                .filter(i -> words.get(i - 1).equals(option))
+                .mapToObj(i -> words.get(i).replace("'", ""))
+                .toList();
     }
 
     private static String quoted(String word, String placeholder) {

@@ -31,8 +31,6 @@ public final class Guest implements AutoCloseable {
     private final Console console;
     private Trace boot = new Trace();
     private int pageSize;
-    private int qemuMajor;
-    private int qemuMinor;
     private boolean closed;
 
     private Guest(Sandbox sandbox, Process qemu) {
@@ -50,11 +48,7 @@ public final class Guest implements AutoCloseable {
         } catch (IOException e) {
             throw new GuestException(config.qemu() + ": cannot be started, " + e.getMessage());
         }
-        byte[] marks = config.marks().toByteArray();
-        guest.boot = guest.exchange(Protocol.buffer(new byte[Integer.BYTES + marks.length])
-                .putInt(marks.length)
-                .put(marks)
-                .array());
+        guest.boot = guest.exchange(Protocol.boot(config.marks(), config.settings()));
         return guest;
     }
 
@@ -65,19 +59,6 @@ public final class Guest implements AutoCloseable {
     /** In bytes. */
     public int pageSize() {
         return pageSize;
-    }
-
-    /** Such as {@code 10.0}. */
-    public String qemuVersion() {
-        return qemuMajor + "." + qemuMinor;
-    }
-
-    /**
-     * Whether this QEMU would switch between two CPUs at the same instructions in every run. From 10.2 on, its RCU
-     * thread can end a CPU's turn by host time.
-     */
-    public boolean repeatsTwoCpus() {
-        return qemuMajor == 10 && qemuMinor < 2;
     }
 
     public boolean alive() {
@@ -138,8 +119,6 @@ public final class Guest implements AutoCloseable {
             ByteBuffer payload = next(Objects.checkIndex(header.getInt(), MAX_MESSAGE));
             if (type == Protocol.Message.READY) {
                 pageSize = payload.getInt();
-                qemuMajor = payload.getInt();
-                qemuMinor = payload.getInt();
                 break;
             }
             trace.add(type, call, payload);

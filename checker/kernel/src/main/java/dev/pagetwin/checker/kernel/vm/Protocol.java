@@ -11,6 +11,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
@@ -30,6 +32,9 @@ public final class Protocol {
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
     public static final int HYPERCALL = 0xd28fcaff;
 
+    static final int MAX_SETTINGS = 64;
+    static final int SETTING_PATH_SIZE = 200;
+    static final int SETTING_LINE_SIZE = 800;
     static final int NODES = 2;
     static final int END_OF_CONSOLE = 0x1e;
 
@@ -43,7 +48,7 @@ public final class Protocol {
 
 
             struct request { int type, calls, races, profile; char path[PATH_SIZE]; };
-            struct ready { int page_size, qemu_major, qemu_minor; };
+            struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
             struct result { long value, start, end, injected; };
             struct range { u64 address, size; };
@@ -55,6 +60,7 @@ public final class Protocol {
             \tu32 type, index, size, done;
             \tunion {
             \t\tstruct request request;
+            \t\tstruct setting setting;
             \t\tstruct call call;
             \t\tstruct access access;
             \t\tstruct result result;
@@ -74,6 +80,8 @@ public final class Protocol {
     /** On the way to Java a message is its type, the index of its call, its size and its payload. */
     enum Message {
         READY,
+        FETCH_SETTING,
+        REFUSED_SETTING,
         FETCH,
         BEGIN,
         ACCESS,
@@ -103,6 +111,9 @@ public final class Protocol {
                         "NODES = " + NODES,
                         "END_OF_CONSOLE = " + END_OF_CONSOLE,
                         "PATH_SIZE = " + PATH_SIZE,
+                        "MAX_SETTINGS = " + MAX_SETTINGS,
+                        "SETTING_PATH_SIZE = " + SETTING_PATH_SIZE,
+                        "SETTING_LINE_SIZE = " + SETTING_LINE_SIZE,
                         "PROCESSES = " + Memory.PROCESSES,
                         "GRANULES = " + Content.GRANULES,
                         "TAGS = " + Content.TAGS,
@@ -133,6 +144,22 @@ public final class Protocol {
                 .collect(Collectors.joining(", ", "enum { ", " };\n"));
     }
 
+    /** What the plugin reads first: the marks and the settings, each after its size in bytes. */
+    static byte[] boot(BitSet marks, List<Setting> settings) {
+        byte[] bits = marks.toByteArray();
+        int size = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);
+        ByteBuffer bytes = buffer(new byte[2 * Integer.BYTES + bits.length + size]);
+        bytes.putInt(bits.length).put(bits).putInt(size);
+        for (Setting setting : settings) {
+            bytes.put(padded(setting.path(), SETTING_PATH_SIZE)).put(padded(setting.line(), SETTING_LINE_SIZE));
+        }
+        return bytes.array();
+    }
+
+    private static byte[] padded(String text, int size) {
+        return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
+    }
+
     static byte[] request(Request type, String path) {
         return request(type, 0, false, false, path).array();
     }
@@ -154,7 +181,7 @@ public final class Protocol {
                 .putInt(calls)
                 .putInt(races ? 1 : 0)
                 .putInt(profile ? 1 : 0)
-                .put(Arrays.copyOf(path.getBytes(StandardCharsets.US_ASCII), PATH_SIZE));
+                .put(padded(path, PATH_SIZE));
     }
 
     private static void put(ByteBuffer bytes, Call call) {

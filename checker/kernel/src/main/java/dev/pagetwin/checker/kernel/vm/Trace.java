@@ -9,6 +9,8 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -50,6 +52,7 @@ public final class Trace {
     private final Map<Integer, long[]> pageTables = new HashMap<>();
     private final Map<Integer, List<Point>> points = new HashMap<>();
     private final Map<Integer, long[]> translated = new HashMap<>();
+    private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
     private final BitSet coverage = new BitSet();
     private final StringBuilder text = new StringBuilder();
     private long[] stack = {};
@@ -78,6 +81,11 @@ public final class Trace {
     /** Empty unless the program was profiled. */
     public List<Point> points(int call) {
         return points.getOrDefault(call, List.of());
+    }
+
+    /** Of a boot: the negative errno of each setting that could not be written, by its index. */
+    public SortedMap<Integer, Long> refusedSettings() {
+        return refusedSettings;
     }
 
     /** The kernel instructions that ran. */
@@ -141,6 +149,7 @@ public final class Trace {
             case POINT ->
                 points.computeIfAbsent(call, any -> new ArrayList<>())
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions = payload.getLong();
             case TEXT -> text.append(StandardCharsets.ISO_8859_1.decode(payload));
             case COVERAGE -> {
@@ -157,7 +166,7 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
-            case READY, FETCH, BEGIN -> throw new IllegalArgumentException(type.name());
+            case READY, FETCH_SETTING, FETCH, BEGIN -> throw new IllegalArgumentException(type.name());
         }
     }
 

@@ -14,17 +14,20 @@ import java.util.stream.Stream;
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line
  * @param marks instructions of special interest, numbered as by {@link Trace#instruction}
+ * @param settings written in this order; a kernel that refuses one still boots
  */
 public record VmConfig(
         Sandbox sandbox,
         Path qemu,
+        QemuVersion qemuVersion,
         Path plugin,
         Path image,
         Path initramfs,
         int megabytes,
         int cpus,
         String parameters,
-        BitSet marks) {
+        BitSet marks,
+        List<Setting> settings) {
     /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
@@ -44,22 +47,61 @@ public record VmConfig(
 
     private static final int RAM_BASE_MEGABYTES = 1024;
 
+    /** The README lists what these hide. */
     private static final String COMMAND_LINE =
             "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr norandmaps"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
-                    + " cgroup.memory=nokmem transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
+                    + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";
 
+    /** A guest of the oldest QEMU, with no settings. */
+    public VmConfig(
+            Sandbox sandbox,
+            Path qemu,
+            Path plugin,
+            Path image,
+            Path initramfs,
+            int megabytes,
+            int cpus,
+            String parameters,
+            BitSet marks) {
+        this(
+                sandbox,
+                qemu,
+                QemuVersion.OLDEST,
+                plugin,
+                image,
+                initramfs,
+                megabytes,
+                cpus,
+                parameters,
+                marks,
+                List.of());
+    }
+
+    public VmConfig withQemuVersion(QemuVersion qemuVersion) {
+        return new VmConfig(
+                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+    }
+
+    public VmConfig withSettings(List<Setting> settings) {
+        return new VmConfig(
+                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+    }
+
     public VmConfig withParameters(String parameters) {
-        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(
+                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withMarks(BitSet marks) {
-        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(
+                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withCpus(int cpus) {
-        return new VmConfig(sandbox, qemu, plugin, image, initramfs, megabytes, cpus, parameters, marks);
+        return new VmConfig(
+                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     /** {@link #command} in the sandbox. */
@@ -70,11 +112,10 @@ public record VmConfig(
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(qemu.toString()));
-        String options =
-                "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu max,pauth=off,sve=off,sme=off,lpa2=off"
-                        + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
-                        + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
-                        + " -smp " + cpus + " -m " + Protocol.NODES * megabytes;
+        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu " + qemuVersion.cpu()
+                + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
+                + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
+                + " -smp " + cpus + " -m " + Protocol.NODES * megabytes;
         command.addAll(List.of(options.split(" ")));
         for (int node = 0; node < Protocol.NODES; node++) {
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
@@ -84,8 +125,14 @@ public record VmConfig(
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
-        String slabs = parameters.contains("slub_debug=") ? "" : " slub_debug=ZP," + String.join(",", COUNTED_SLABS);
-        command.addAll(List.of("-append", COMMAND_LINE + slabs + memory + " " + parameters));
+        String slabs = unlessGiven("slub_debug=", "ZP," + String.join(",", COUNTED_SLABS));
+        command.addAll(List.of(
+                "-append", COMMAND_LINE + unlessGiven("cgroup.memory=", "nokmem") + slabs + memory + " " + parameters));
         return command;
+    }
+
+    /** For a parameter whose later value would add to an earlier one, and not replace it. */
+    private String unlessGiven(String key, String value) {
+        return parameters.contains(key) ? "" : " " + key + value;
     }
 }

@@ -200,7 +200,7 @@ class RoundsTest {
         FakeCache.fill(temp);
         VmConfig vm = new Setup(KernelCache.at(temp), MIRROR, line -> {}, line -> {}, Stop.NEVER)
                 .withoutSandbox()
-                .prepare("6.12", null)
+                .prepare(List.of("6.12"), null)
                 .vm();
         campaign = new Campaign(
                 vm.withParameters("warn"),

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -12,8 +14,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.zip.GZIPOutputStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,9 +47,13 @@ class BuiltKernelTest {
     }
 
     private BuiltKernel.Found at(Path path) throws IOException {
+        return at(List.of(path), null);
+    }
+
+    private BuiltKernel.Found at(List<Path> paths, @Nullable Path modules) throws IOException {
         Files.createDirectories(directory.resolve("cache/qemu"));
         BundledPrograms.script(directory.resolve("cache/qemu/xz"), "exit 1");
-        return new BuiltKernel(KernelCache.at(directory.resolve("cache"))).at(path, null);
+        return new BuiltKernel(KernelCache.at(directory.resolve("cache"))).at(paths, modules);
     }
 
     private void refused(Path path, String said) {
@@ -53,6 +62,81 @@ class BuiltKernelTest {
 
     private void refusedAs(Path path, String said) {
         assertThatThrownBy(() -> at(path)).isInstanceOf(SetupException.class).hasMessage(said);
+    }
+
+    /** A package with one file. */
+    private Path deb(String place, String kind, String file, byte[] content) throws IOException {
+        Path root = Files.createTempDirectory(directory, "root");
+        Path member = root.resolve("usr/lib/modules/6.12.0-rc1").resolve(file);
+        Files.createDirectories(Directories.parent(member));
+        Files.write(member, content);
+        Output.write(root.resolve("DEBIAN/control"), "Package: toy\nVersion: 1\nArchitecture: arm64\n");
+        Path deb =
+                Files.createDirectories(directory.resolve(place)).resolve("linux-" + kind + "-6.12.0-rc1_1_arm64.deb");
+        Subprocess.Result built = new Subprocess(
+                        "dpkg-deb", "--nocheck", "-Znone", "-b", root.toString(), deb.toString())
+                .run(directory, Duration.ofMinutes(1));
+        assertThat(deb).as(built.toString()).exists();
+        return deb;
+    }
+
+    private Path binary(String place) throws IOException {
+        return deb(place, "binary", "vmlinuz", image());
+    }
+
+    private Path modules(String place) throws IOException {
+        return deb(place, "modules", "zram.ko", "ELF\0vermagic=6.12.0-rc1 SMP\0".getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static void assertWhole(BuiltKernel.Found found) throws IOException {
+        assertThat(found.image().image()).hasBinaryContent(image());
+        assertThat(Modules.loadOrder(found.image().modules()))
+                .map(Directories::name)
+                .containsExactly("zram.ko");
+    }
+
+    @Test
+    void takesTwoPackagesInEitherOrder() throws IOException {
+        Path binary = binary("one");
+        Path modules = modules("other");
+        assertWhole(at(List.of(binary, modules), null));
+        assertWhole(at(List.of(modules, binary), null));
+        assertWhole(at(List.of(binary), modules));
+        assertWhole(at(List.of(modules), binary));
+        assertWhole(at(List.of(Files.write(directory.resolve("Image"), image())), modules));
+    }
+
+    @Test
+    void findsTheOtherPackagesBesideOne() throws IOException {
+        Path binary = binary("all");
+        Path modules = modules("all");
+        assertWhole(at(binary));
+        assertWhole(at(modules));
+        assertWhole(at(deb("all", "image", "README", new byte[1])));
+
+        String config = KernelConfig.enough().replace("CONFIG_KSM=y", "");
+        deb("all", "base", "config", config.getBytes(StandardCharsets.US_ASCII));
+        assertThat(at(binary).lacks()).containsExactly("SKIP KSM: no CONFIG_KSM");
+    }
+
+    @Test
+    void unpacksADamagedImageAgain() throws IOException {
+        Path binary = binary("all");
+        modules("all");
+        Files.write(at(binary).image().image(), Arrays.copyOf(image(), 300));
+        assertWhole(at(binary));
+    }
+
+    @Test
+    void namesAMissingOrSurplusPackage() throws IOException {
+        Path binary = binary("one");
+        String rest = "-6.12.0-rc1_1_arm64.deb beside it or as another --kernel";
+        refused(binary, "found no modules in it, expected linux-modules" + rest);
+        refused(modules("other"), "found no kernel image in it, expected linux-binary" + rest);
+        assertThatThrownBy(() -> at(List.of(binary, binary("third")), null))
+                .hasMessageEndingWith("expected one image and its modules");
+        assertThatThrownBy(() -> at(List.of(binary, directory), null))
+                .hasMessage("--kernel: found 2 kernels, expected one, or the .deb files of one");
     }
 
     @Test

@@ -34,6 +34,14 @@ class CReproducerTest {
     }
 
     @Test
+    void makesTheSettingsOfTheReplayCommand() {
+        String replay =
+                "pagetwin replay --kernel 6.12 --append 'a --set b' --set '/sys/a=b c' --set /proc/sys/d=1 a.cex";
+        assertThat(CReproducer.of(new KernelCex("6.12", 4096, replay, KernelCexTest.CEX.finding())))
+                .contains("user_settings[] = {\n\t{ \"/sys/a\", \"b c\\n\" },\n\t{ \"/proc/sys/d\", \"1\\n\" },\n\t{}");
+    }
+
+    @Test
     void saysWhatItCannotSee() {
         assertThat(source(Failure.Source.PAGE_TABLES, "broken block"))
                 .contains(".blind_spot = \"user space cannot see");

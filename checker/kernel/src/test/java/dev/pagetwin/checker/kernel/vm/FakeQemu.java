@@ -4,6 +4,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Speaks the plugin's protocol without a kernel. The last kernel parameter selects a fault. */
@@ -21,16 +22,12 @@ public final class FakeQemu {
             return;
         }
         read(read(4).getInt());
+        refuseSettings(read(read(4).getInt()));
         boolean warned = false;
         while (true) {
             System.err.write(Protocol.END_OF_CONSOLE);
             System.err.flush();
-            send(
-                    Protocol.Message.READY,
-                    Protocol.buffer(new byte[12])
-                            .putInt(4096)
-                            .putInt(fault.equals("qemu-11") ? 11 : 10)
-                            .putInt(1));
+            send(Protocol.Message.READY, Protocol.buffer(new byte[4]).putInt(4096));
             ByteBuffer request = read(Protocol.request(Protocol.Request.SETTLE, "").length);
             if (request.getInt() != Protocol.Request.RUN.ordinal()) {
                 continue;
@@ -41,6 +38,20 @@ public final class FakeQemu {
             if (calls > FAILING_CALLS) {
                 misbehave(fault.equals("warn-then-kill") ? warned ? "kill" : "warn" : fault);
                 warned = true;
+            }
+        }
+    }
+
+    /** This kernel has no file with "missing" in its path. */
+    private static void refuseSettings(ByteBuffer settings) throws IOException {
+        byte[] setting = new byte[Protocol.SETTING_PATH_SIZE + Protocol.SETTING_LINE_SIZE];
+        for (int index = 0; settings.hasRemaining(); index++) {
+            settings.get(setting);
+            if (new String(setting, StandardCharsets.US_ASCII).contains("missing")) {
+                send(
+                        Protocol.Message.REFUSED_SETTING,
+                        index,
+                        Protocol.buffer(new byte[8]).putLong(-2));
             }
         }
     }
@@ -66,9 +77,13 @@ public final class FakeQemu {
     }
 
     private static void send(Protocol.Message type, ByteBuffer payload) throws IOException {
+        send(type, 0, payload);
+    }
+
+    private static void send(Protocol.Message type, int index, ByteBuffer payload) throws IOException {
         System.out.write(Protocol.buffer(new byte[12 + payload.capacity()])
                 .putInt(type.ordinal())
-                .putInt(0)
+                .putInt(index)
                 .putInt(payload.capacity())
                 .put(payload.array())
                 .array());

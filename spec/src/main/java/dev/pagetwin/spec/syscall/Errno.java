@@ -1,0 +1,35 @@
+package dev.pagetwin.spec.syscall;
+
+import java.util.List;
+import java.util.Map;
+
+/** The names of Linux's error numbers on arm64. */
+public final class Errno {
+    /** From 1 on. */
+    private static final List<String> FIRST = List.of(("EPERM ENOENT ESRCH EINTR EIO ENXIO E2BIG ENOEXEC EBADF ECHILD"
+                    + " EAGAIN ENOMEM EACCES EFAULT ENOTBLK EBUSY EEXIST EXDEV ENODEV ENOTDIR EISDIR EINVAL ENFILE"
+                    + " EMFILE ENOTTY ETXTBSY EFBIG ENOSPC ESPIPE EROFS EMLINK EPIPE EDOM ERANGE EDEADLK ENAMETOOLONG"
+                    + " ENOLCK ENOSYS ENOTEMPTY ELOOP")
+            .split(" "));
+
+    private static final Map<Long, String> LATER = Map.of(
+            61L, "ENODATA",
+            75L, "EOVERFLOW",
+            95L, "EOPNOTSUPP",
+            110L, "ETIMEDOUT",
+            114L, "EALREADY",
+            115L, "EINPROGRESS",
+            122L, "EDQUOT",
+            125L, "ECANCELED",
+            133L, "EHWPOISON",
+            524L, "ENOTSUPP");
+
+    private Errno() {}
+
+    /** The result of a system call: {@code ENOMEM} for -12, and the number for one that is no known error. */
+    public static String text(long result) {
+        return result < 0 && result >= -FIRST.size()
+                ? FIRST.get((int) -result - 1)
+                : LATER.getOrDefault(-result, Long.toString(result));
+    }
+}
