@@ -76,7 +76,7 @@ class ToolsTest {
                 cache.qemuDirectory().resolve(Qemu.PROGRAM),
                 "case $* in --version | -d*) echo version 99.0 plugin; exit; esac",
                 "echo plugin requires another API >&2; exit 1");
-        assertThatThrownBy(() -> setup().withoutSandbox().prepare("6.12", null))
+        assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
         assertThat(said).singleElement().asString().endsWith("does not run the plugin, plugin requires another API");
     }
@@ -88,12 +88,12 @@ class ToolsTest {
                 cache.bubblewrapDirectory().resolve(Bubblewrap.PROGRAM),
                 "while [ \"$1\" != env ]; do shift; done",
                 "exec \"$@\"");
-        assertThatThrownBy(() -> setup().prepare("6.12", null))
+        assertThatThrownBy(() -> setup().prepare(List.of("6.12"), null))
                 .isInstanceOf(SetupException.class)
                 .hasMessageStartingWith("no sandbox can be made")
                 .hasMessageEndingWith("--no-sandbox");
         assertThat(said).singleElement().asString().endsWith("does not confine writes");
-        assertThat(setup().withoutSandbox().prepare("6.12", null).vm().sandbox().confines())
+        assertThat(setup().withoutSandbox().prepare(List.of("6.12"), null).vm().sandbox().confines())
                 .isFalse();
     }
 
@@ -108,7 +108,7 @@ class ToolsTest {
                 "case $* in --version | -d*) exit; esac",
                 "cat " + image + " " + secret,
                 "touch \"${0%/*}/marker\" " + temp + "/marker; echo more >>" + image + "; exit 0");
-        VmConfig vm = setup().prepare("6.12", null).vm();
+        VmConfig vm = setup().prepare(List.of("6.12"), null).vm();
         assertThat(new Subprocess(vm.confinedCommand())
                         .run(temp, Duration.ofMinutes(1))
                         .out())
@@ -129,10 +129,10 @@ class ToolsTest {
 
     @Test
     void aDamagedInitramfsIsMadeAgain() throws IOException {
-        Path initramfs = setup().withoutSandbox().prepare("6.12", null).vm().initramfs();
+        Path initramfs = setup().withoutSandbox().prepare(List.of("6.12"), null).vm().initramfs();
         byte[] whole = Files.readAllBytes(initramfs);
         Files.write(initramfs, Arrays.copyOf(whole, whole.length / 2));
-        assertThat(setup().withoutSandbox().prepare("6.12", null).vm().initramfs())
+        assertThat(setup().withoutSandbox().prepare(List.of("6.12"), null).vm().initramfs())
                 .hasBinaryContent(whole);
     }
 
@@ -140,7 +140,7 @@ class ToolsTest {
     void aDamagedStockImageIsFetchedAgain() throws IOException {
         installed("apt-get");
         Files.writeString(cache.directoryOf("6.12").resolve("Image"), "not a kennel");
-        assertThatThrownBy(() -> setup().withoutSandbox().prepare("6.12", null))
+        assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
         assertThat(said).containsExactly("kernel 6.12: the cached copy is damaged or outdated");
     }
