@@ -79,7 +79,7 @@ final class KernelPackages {
     private @Nullable Path holder(Predicate<String> name, String... kinds) {
         List<Path> holders = roots.entrySet().stream()
                 .filter(entry -> has(entry.getValue(), name))
-                .map(Map.Entry::getKey)
+                .<Path>map(Map.Entry::getKey)
                 .toList();
         if (holders.size() > 1) {
             throw new SetupException(holders.get(1) + ": found the same part of a kernel as in " + holders.get(0)
