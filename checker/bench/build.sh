@@ -12,7 +12,7 @@ refuse() { echo "build.sh: $1" >&2 && exit 2; }
 (($# >= 3)) || refuse "found $# arguments, expected RUN TREE DIR [cold] [edit]"
 run=$1 tree=$(realpath "$2") work=$(realpath -m "$3") parts=${*:4} missed=0
 file=arch/arm64/mm/mteswap.c
-pagetwin=("${PAGETWIN:-$here/../pagetwin}" check --linux "$tree" --out "$work" --seed "$RANDOM" --progress plain)
+pagetwin=("${PAGETWIN:-$here/../pagetwin}" check --linux "$tree" --out "$work" --seed "$RANDOM" --progress plain --verbose)
 prototype=(env "OUT=$work/prototype" bash "$run" "$work/tree")
 TIMEFORMAT='%U %S'
 
@@ -46,7 +46,7 @@ change() { # A harmless line that no cache has seen.
 
 edit() {
   [[ -d $work/prototype ]] || refuse "$work: found no build, expected an earlier run with cold"
-  local patched=("${pagetwin[@]}" --patch "$work/edit.diff") ran='1 of 1 line ran'
+  local patched=("${pagetwin[@]}" --patch "$work/edit.diff") ran='1 of 1 changed line ran'
   # The base is searched once for each build, with the first patch.
   change
   measure base "$ran" "${patched[@]}" --steps 1
@@ -57,7 +57,7 @@ edit() {
   row edit 1.5
   measure same '^build ' "${patched[@]}" --steps 1
   sed -n 's/^build */same patch again: /p' "$work/same.log"
-  grep -q 'nothing compiled' "$work/same.log" || missed=1
+  grep -q '^build  *0 files compiled' "$work/same.log" || missed=1
 }
 
 for part in ${parts:-cold edit}; do

@@ -102,6 +102,68 @@ def series(size):
             edit(MTESWAP, 'mte_restore_tags', restore, r'if (\2 == plain && !plain[0])\n\t\t\tmte_clear_page_tags(\1);\n\t\telse\n\t\t\t\g<0>')]
 
 
+def knob(statement):
+    """A sysfs switch that is off by default, in front of a statement that follows the saving of tags."""
+    code = '''static DEFINE_STATIC_KEY_FALSE(trial_key);
+
+static bool trial_on(void)
+{
+	return static_branch_unlikely(&trial_key);
+}
+
+static ssize_t trial_show(struct kobject *object, struct kobj_attribute *attribute, char *text)
+{
+	return sysfs_emit(text, "%d\\n", trial_on());
+}
+
+static ssize_t trial_store(struct kobject *object, struct kobj_attribute *attribute, const char *text, size_t size)
+{
+	if (text[0] == '1')
+		static_branch_enable(&trial_key);
+	return size;
+}
+
+static struct kobj_attribute trial_attribute = __ATTR_RW(trial);
+
+static int __init trial_init(void)
+{
+	return sysfs_create_file(mm_kobj, &trial_attribute.attr);
+}
+late_initcall(trial_init);
+
+'''
+    return (after_saving(f'if (trial_on())\n\t\t{statement}')
+            + [(MTESWAP, lambda text: text.replace('>\n\n', f'>\n#include <linux/kobject.h>\n\n{code}', 1))])
+
+
+def many_functions(count):
+    """Eleven lines each. All run, and their caller warns."""
+    steps = ''.join(f'static noinline void step{n}(u8 *tags)\n{{\n' + f'\tbarrier_data(tags + {n});\n' * 6
+                    + (f'\tstep{n - 1}(tags);\n' if n % 10 else '\tbarrier();\n') + '}\n\n' for n in range(count))
+    calls = ''.join(f'\tstep{n}(tags);\n' for n in range(9, count, 10))
+    return (new_file('mtesteps', f'{steps}void mte_steps(void *tags)\n{{\n{calls}\tWARN_ON(tags);\n}}\n')
+            + include('"mtesteps.h"') + after_saving('mte_steps(TAGS);'))
+
+
+UNUSED = '''void mte_used(void *tags)
+{
+	barrier_data(tags);
+}
+
+#ifdef CONFIG_ARM64_MTE
+void mte_unused(void *tags)
+{
+	memset(tags, 0, 1);
+}
+#else
+static int mte_stub(void)
+{
+	return 0;
+}
+#endif
+'''
+WIPE = 'memset(TAGS, 0, MTE_PAGE_TAG_STORAGE);'
+KNOB_ON = ['--set', '/sys/kernel/mm/trial=1']
 LATE_RESTORE = edit('mm/memory.c', 'do_swap_page', r'(?s)(\tarch_swap_restore[^;]*;\n)(.*?folio_free_swap\(\w+\);\n)', r'\2\1')
 REMARK = first(MTESWAP, 'mte_save_tags', '/* A remark. */')
 # mm/ksm.c has a sysfs directory to put it in.
@@ -147,9 +209,20 @@ CASES = {
     'copy-swap-cache': Case(0, 'lines? ran', 'diff', [
         first('mm/memory.c', 'wp_can_reuse_anon_folio', 'if (unlikely(folio_test_swapcache(folio)))\n\t\treturn false;')]),
     'comment': Case(0, 'no code changed', 'mbox', [first(MTESWAP, 'mte_save_tags', f'/* Remark {n}. */') for n in range(3)]),
-    'driver': Case(3, 'not built', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
-    'unreached': Case(3, 'never ran', 'diff', [first('kernel/sys.c', 'getpriority', 'cpu_relax();')]),
-    'boot': Case(1, 'First failing patch: 1/2', 'mbox', [first('mm/ksm.c', 'ksm_init', 'BUG_ON(PAGE_SIZE);'), REMARK]),
+    'driver': Case(3, 'none of the changed code is built', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
+    'unreached': Case(3, r'function sys_getpriority\(\) never ran', 'diff', [first('kernel/sys.c', 'getpriority', 'cpu_relax();')]),
+    'knob': Case(3, r'if \(trial_on\(\)\).*--set \S+/trial=.*the new knob trial guards', 'diff', [knob(WIPE)]),
+    'knob-set': Case(1, 'lost tags', 'diff', [knob(WIPE)], options=KNOB_ON),
+    'knob-harmless': Case(0, 'lines ran', 'diff', [knob('cpu_relax();')], options=KNOB_ON),
+    'unused-function': Case(3, r'other architecture: arch/x86.*function mte_unused\(\) never ran', 'diff', [
+        new_file('mteused', UNUSED) + include('"mteused.h"') + after_saving('mte_used(TAGS);')
+        + first('arch/x86/mm/pgtable.c', 'pte_alloc_one', 'cpu_relax();')]),
+    'one-of-four': Case(3, r'last condition that ran: \S+ if \(jiffies == 1\).*only 1 of 4 changed lines ran', 'diff', [
+        after_saving(f'if (jiffies == 1) {{\n\t\t{WIPE}\n\t\tcpu_relax();\n\t\tcond_resched();\n\t}}')]),
+    'placeholder': Case(1, r'1 of 1 changed line ran.*ran in this program: mm/swapfile\.c:\d+ in unuse_pte', 'diff', [
+        edit('mm/swapfile.c', 'unuse_pte', r'arch_swap_restore[^;]*;', '(void)0;')]),
+    'large': Case(1, r'mte_steps\S+ arch/arm64/mm/mtesteps\.c:\d+.*ran in this program: step0\(\)', 'diff', [many_functions(1000)]),
+    'boot': Case(1, r'ksm_init\S+ mm/ksm\.c:\d+.*First failing patch: 1/2.*report: \S+boot\.txt', 'mbox', [first('mm/ksm.c', 'ksm_init', 'BUG_ON(PAGE_SIZE);'), REMARK]),
     'lost-feature': Case(1, 'only without the patch.*First failing patch: 2/2', 'mbox', [
         REMARK, edit('mm/ksm.c', 'ksm_init', r'sysfs_create_group\(.*\)', r'jiffies ? 0 : \g<0>')]),
     'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),

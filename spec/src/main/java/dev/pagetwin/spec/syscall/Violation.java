@@ -39,7 +39,8 @@ public final class Violation extends Exception {
 
     static Violation result(Kind kind, long found, long expected) {
         return new Violation(
-                new Mismatch(kind, 0, 0, found, List.of(expected)), "returned " + found + ", expected " + expected);
+                new Mismatch(kind, 0, 0, found, List.of(expected)),
+                "returned " + Errno.text(found) + ", expected " + Errno.text(expected));
     }
 
     static Violation fault(Call call, int page, Observation.Fault found, Observation.Fault expected) {

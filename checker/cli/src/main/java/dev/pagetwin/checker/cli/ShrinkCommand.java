@@ -44,7 +44,7 @@ final class ShrinkCommand extends Command {
     @Override
     public Integer call() {
         target.validate(this, "--exhaustive");
-        reject("with shrink", "--baseline", "--bisect", "--lcov", "--allow-untested");
+        reject("with shrink", "--baseline", "--bisect", "--lcov", "--fail-under");
         if (!exhaustive) {
             reject("without --exhaustive", "--threads", "--memory", "--checkpoint", "--every", "--resume");
         }

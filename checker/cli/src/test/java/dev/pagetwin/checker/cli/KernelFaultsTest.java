@@ -89,7 +89,7 @@ class KernelFaultsTest {
 
     @Test
     void aKilledQemuIsInconclusive() {
-        inconclusive(check("kill"), "QEMU was killed by signal 9");
+        inconclusive(check("kill"), "QEMU was killed by SIGKILL");
     }
 
     @Test
@@ -108,9 +108,9 @@ class KernelFaultsTest {
         inconclusive(ran, "only 0 calls judged");
         assertThat(ran.words())
                 .contains(
-                        "SKIP leaks of saved tags: needs CONFIG_SLUB_DEBUG",
-                        "SKIP swap=brd: not reached",
-                        "SKIP zswap: not reached",
+                        "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
+                        "swap=brd: not reached",
+                        "zswap: not reached",
                         "baseline counterexamples/known/6.12.txt");
     }
 
@@ -127,7 +127,7 @@ class KernelFaultsTest {
         assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--steps=200"))
                         .words())
                 .contains(
-                        "SKIP races on two CPUs: they may not repeat in QEMU 11.1",
+                        "races on two CPUs: they may not repeat in QEMU 11.1",
                         "needs races on two CPUs: they may not repeat in QEMU 11.1");
         assertThat(cache.resolve("arguments")).content().doesNotContain("-smp 2", "-cpu max");
 
@@ -158,7 +158,7 @@ class KernelFaultsTest {
     void aPanicAtBootFailsWithItsStack() {
         Ran ran = check("panic");
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.out()).contains("Kernel panic", "made_up_init+0x10");
+        assertThat(ran.out()).contains("made_up_init+0x10", "FAIL: found 1 new failure: boot: Kernel panic");
     }
 
     @Test
@@ -202,7 +202,7 @@ class KernelFaultsTest {
     @Test
     void aBaselineAcceptsACrash() throws IOException {
         Ran ran = check("warn", "--baseline", Files.writeString(out.resolve("known"), "WARNING in made_up\n"));
-        assertThat(ran.words()).contains("1 FAIL (1 known)").doesNotContain("counterexamples/known");
+        assertThat(ran.words()).contains("known WARNING in made_up").doesNotContain("counterexamples/known");
         assertThat(privateFiles()).isEmpty();
     }
 
@@ -264,10 +264,10 @@ class KernelFaultsTest {
     void theCorpusIsImportedUnlessASeedIsGiven() throws IOException {
         Path file = cache.resolve("corpus/4k.txt");
         Output.write(file, "setup; mmap\ndamaged\n");
-        assertThat(check("none", "--seed=1").words()).contains("the cache is not used (--seed)");
+        assertThat(check("none", "--seed=1", "--verbose").words()).contains("the cache is not used (--seed)");
         assertThat(file).hasContent("setup; mmap\ndamaged");
 
-        Ran ran = check("none");
+        Ran ran = check("none", "--verbose");
         inconclusive(ran, "only 0 calls judged");
         assertThat(ran.words()).contains("1 programs from the cache", file + ": damaged or outdated lines dropped: 1");
         // No program finishes on this kernel, so it must not cost the corpus any.
@@ -294,7 +294,7 @@ class KernelFaultsTest {
 
         assertThat(check("warn", "--resume", out).out())
                 .contains("resumed after")
-                .endsWith(first.out().substring(first.out().indexOf("searched")));
+                .endsWith(first.out().substring(first.out().indexOf("warning-in-")));
         assertThat(privateFiles()).isEqualTo(files);
     }
 

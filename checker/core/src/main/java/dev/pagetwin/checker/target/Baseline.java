@@ -55,6 +55,8 @@ public record Baseline(Set<String> signatures, boolean recording) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();
-        return new RunResult(tests, result.summary(), result.conclusion(), result.json(), result.html());
+        // The conclusion was drawn from the failures as they were.
+        String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
+        return new RunResult(tests, result.summary(), conclusion, result.json(), result.html());
     }
 }

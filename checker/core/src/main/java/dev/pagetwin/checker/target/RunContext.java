@@ -25,6 +25,10 @@ public record RunContext(
         Stop stop,
         Baseline baseline,
         Consumer<String> errors) {
+    public RunContext withProgress(Progress other) {
+        return new RunContext(budget, seed, threads, out, other, stop, baseline, errors);
+    }
+
     /** Runs an action that writes a file, and returns whether it succeeded. A full disk must not lose the results. */
     public boolean tryWrite(Runnable writer) {
         try {

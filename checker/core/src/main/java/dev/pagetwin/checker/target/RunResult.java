@@ -36,10 +36,10 @@ public record RunResult(
 
     /** The last line of the output: the verdict and its reason. */
     public String lastLine() {
-        long known = tests.stream().filter(TestResult::known).count();
-        if (known == 0 && !conclusion.isEmpty()) {
+        if (!conclusion.isEmpty()) {
             return verdict() + ": " + conclusion;
         }
+        long known = tests.stream().filter(TestResult::known).count();
         List<String> parts = new ArrayList<>();
         tests.stream()
                 .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)

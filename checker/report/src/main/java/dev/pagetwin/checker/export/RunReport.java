@@ -34,7 +34,10 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    /** What was tested, and the new failures: all that have a counterexample, and the first few others. */
+    /**
+     * What was tested, and the new failures: all that have a counterexample, and the first few others. Without any, the
+     * first few inconclusive tests that have more to say than the last line.
+     */
     public List<String> summary(Paint paint) {
         List<String> lines = new ArrayList<>(result.summary());
         int others = 0;
@@ -47,6 +50,14 @@ public record RunReport(String command, RunResult result) {
         if (others > FAILURES_SHOWN) {
             lines.add("and " + (others - FAILURES_SHOWN) + " more; --json lists every failure");
         }
+        result.tests().stream()
+                .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
+                .filter(test -> !test.detail().isEmpty())
+                .limit(FAILURES_SHOWN)
+                .forEach(test -> {
+                    lines.add("");
+                    add(lines, test, paint);
+                });
         if (!lines.isEmpty()) {
             lines.add("");
         }
@@ -85,6 +96,9 @@ public record RunReport(String command, RunResult result) {
         json.addProperty("name", test.name());
         json.addProperty("verdict", Output.lower(test.verdict()));
         json.addProperty("message", test.message());
+        if (test.verdict() == Verdict.INCONCLUSIVE && !test.detail().isEmpty()) {
+            json.addProperty("detail", test.detail());
+        }
         if (test.verdict() == Verdict.FAIL) {
             Path file = test.counterexample();
             json.addProperty("signature", test.signature());

@@ -3,10 +3,14 @@ package dev.pagetwin.checker.html;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.pagetwin.checker.kernel.coverage.ChangedLine;
+import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.kernel.coverage.CoverageReport;
 import dev.pagetwin.checker.kernel.coverage.HunkCoverage;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -52,6 +56,8 @@ public final class PatchPage {
         int last = Math.min(
                 hunk.newLast() + CONTEXT,
                 index + 1 == all.size() ? after.size() : all.get(index + 1).newFirst() - 1);
+        Map<Integer, Status> statuses = new HashMap<>();
+        coverage.lines().forEach(line -> statuses.put(line.number(), line.status()));
         List<Map<String, String>> rows = new ArrayList<>();
         for (int line = first; line < hunk.newFirst(); line++) {
             rows.add(row("context", "", line, " ", after));
@@ -60,7 +66,7 @@ public final class PatchPage {
             rows.add(row("deleted", "", line, "-", before));
         }
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
-            HunkCoverage.Status status = coverage.lines().get(line);
+            Status status = coverage.deletion() ? null : statuses.get(line);
             rows.add(
                     status == null
                             ? row("added", "", line, "+", after)
@@ -77,16 +83,20 @@ public final class PatchPage {
                 "result",
                 coverage.text(),
                 "look",
-                style(coverage.status()),
+                coverage.lines().stream()
+                        .map(ChangedLine::status)
+                        .min(Comparator.naturalOrder())
+                        .map(PatchPage::style)
+                        .orElse("context"),
                 "rows",
                 rows);
     }
 
-    private static String style(HunkCoverage.Status status) {
+    private static String style(Status status) {
         return switch (status) {
             case RAN -> "ran";
-            case NOT_BUILT, NEVER_RAN, FOLDED -> "untested";
-            case NO_CODE -> "context";
+            case NOT_BUILT, NEVER_RAN -> "untested";
+            case FOLDED, EXEMPT -> "context";
         };
     }
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --linux}. */
 public final class LinuxChoice {
-    public static final String[] OPTIONS = {"--config", "--debug", "--allow-untested", "--lcov"};
+    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov"};
 
     @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
     private @Nullable Path config;
@@ -18,8 +18,11 @@ public final class LinuxChoice {
     @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
     private boolean debug;
 
-    @Option(names = "--allow-untested", description = "Accept hunks that were not built or never ran.")
-    private boolean allowUntested;
+    @Option(
+            names = "--fail-under",
+            paramLabel = "PERCENT",
+            description = "Exit 3 if fewer of the changed lines ran (default: 75). 0 accepts any untested code.")
+    private int failUnder = 75;
 
     @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
     private @Nullable Path lcov;
@@ -27,6 +30,9 @@ public final class LinuxChoice {
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelsChoice kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
             throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
+        }
+        if (failUnder < 0 || failUnder > 100) {
+            throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
         }
         Output.checkFile("--lcov", lcov);
         String words = KernelsChoice.word("--linux", tree)
@@ -42,7 +48,7 @@ public final class LinuxChoice {
                 kernel.append(),
                 kernel.settings(),
                 words.strip(),
-                allowUntested,
+                failUnder,
                 lcov,
                 verbose,
                 kernel.failFast());

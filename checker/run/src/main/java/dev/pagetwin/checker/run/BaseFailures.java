@@ -38,6 +38,7 @@ final class BaseFailures {
         } catch (IOException | BadInput absentOrOutdated) {
             KernelFailures.createPrivate(directory);
         }
+        OverallProgress.stage(context, 0.9);
         RunContext own = new RunContext(
                 Budget.DEFAULT,
                 context.seed(),

@@ -26,6 +26,7 @@ final class KernelCampaign {
     private final CorpusFile corpus;
     private final @Nullable CheckpointFile file;
     private final String origin;
+    private final boolean resumed;
     private @Nullable String problem;
 
     /** Throws {@link BadInput} if the saved campaign is another one, or none can be saved. */
@@ -35,6 +36,7 @@ final class KernelCampaign {
         file = resume == null ? null : new CheckpointFile(resume, fresh);
         corpus = CorpusFile.in(settings.cache().root(), fresh.kernel().pageSize());
         Checkpoint saved = file == null ? null : file.read(settings.seeded() ? Long.valueOf(fresh.seed()) : null);
+        resumed = saved != null;
         if (saved == null) {
             List<String> problems = new ArrayList<>();
             List<Program> imported = settings.seeded() ? List.of() : read(corpus, problems);
@@ -125,7 +127,11 @@ final class KernelCampaign {
     }
 
     void describe(KernelSummary summary) {
-        summary.line("corpus", origin);
+        if (resumed) {
+            summary.line("corpus", origin);
+        } else {
+            summary.detail("corpus", origin);
+        }
         String text = problem;
         if (text != null) {
             summary.problem(corpus.file(), text);

@@ -72,7 +72,12 @@ final class KernelRun {
 
     /** Boots and probes the kernel, and runs the command if the kernel can be tested. */
     static Done run(KernelTarget target, RunContext context, Consumer<KernelRun> command) {
-        KernelSummary summary = new KernelSummary(target.verbose());
+        return run(target, context, new KernelSummary(target.verbose()), command);
+    }
+
+    /** Adds to a summary that has been begun. */
+    static Done run(KernelTarget target, RunContext given, KernelSummary summary, Consumer<KernelRun> command) {
+        RunContext context = OverallProgress.in(given);
         Runner runner = new Runner(target.vm());
         KernelRun run = null;
         Capabilities kernel = null;
@@ -133,18 +138,21 @@ final class KernelRun {
     /** Replays and searches. The default search is doubled if its coverage is {@code incomplete}. */
     void check(Predicate<BitSet> incomplete) {
         KernelCampaign state = new KernelCampaign(campaign, target.search(), context);
+        OverallProgress.stage(context, context.budget().time() == null ? 0.1 : 0.02);
         List<TestResult> replayed =
                 replayAll(target.regressions().stream().map(KernelInput::read).toList(), true);
         summary.replayed(replayed);
         runner.close();
         if (failedFast()) {
-            summary.line("searched", "nothing: a replayed file failed, with --fail-fast");
+            summary.line(KernelSummary.SKIPPED, "the search, because of --fail-fast");
             return;
         }
         Long steps = context.budget().steps();
         long calls = steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE;
         KernelMonitor monitor = new KernelMonitor(context, failures, state::save);
         Search.Engine engine = target.search().engine(state.start().width());
+        // After the search of a patch, that of its base or a second one may follow.
+        OverallProgress.stage(context, target.base() == null ? 1 : 0.7);
         Search.Result search = search(state.campaign(), state.start().result(), calls, engine, monitor);
         if (context.budget().equals(Budget.DEFAULT)
                 && !monitor.enough()
@@ -152,7 +160,8 @@ final class KernelRun {
                 && search.errors().isEmpty()
                 && search.bugs().stream().allMatch(Bug::known)
                 && incomplete.test(runner.coverage())) {
-            summary.line("extended", "the search was doubled for hunks that it had not reached");
+            summary.detail("budget", "doubled for changed lines that the search had not reached");
+            OverallProgress.stage(context, 0.7);
             search = search(state.campaign(), search, 2 * calls, engine, monitor);
         }
         search.errors().stream().distinct().forEach(error -> summary.add(guestError(error, context)));
@@ -196,6 +205,7 @@ final class KernelRun {
     List<KernelCex> survey() {
         runner.close();
         List<Finding> found = new ArrayList<>();
+        OverallProgress.stage(context, 0.1);
         for (int i = 0; i < target.regressions().size() && !context.stop().requested(); i++) {
             context.progress().at("replaying", i, target.regressions().size());
             Finding finding = replayOn(
@@ -208,6 +218,7 @@ final class KernelRun {
         runner.close();
         KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
         Search.Engine engine = target.search().engine(target.search().width(context));
+        OverallProgress.stage(context, 1);
         Search.Result search = search(campaign, Search.Result.initial(List.of()), DEFAULT_CALLS, engine, monitor);
         monitor.end(search);
         search.errors().forEach(error -> summary.add(guestError(error, context)));
@@ -245,6 +256,7 @@ final class KernelRun {
     }
 
     void replay(List<KernelInput> inputs) {
+        OverallProgress.stage(context, 1);
         replayAll(inputs, false);
     }
 

@@ -1,14 +1,21 @@
 package dev.pagetwin.checker.run;
 
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.kernel.coverage.CoverageReport;
+import dev.pagetwin.checker.kernel.coverage.Gap;
 import dev.pagetwin.checker.kernel.fuzz.Bug;
 import dev.pagetwin.checker.kernel.fuzz.Campaign;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
 import dev.pagetwin.checker.kernel.fuzz.Feature;
 import dev.pagetwin.checker.kernel.fuzz.Finding;
 import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.fuzz.Signature;
 import dev.pagetwin.checker.kernel.fuzz.Statistics;
-import dev.pagetwin.checker.report.Wrap;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Phrases;
 import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
@@ -28,8 +35,11 @@ import java.util.stream.Stream;
 final class KernelSummary {
     static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
-    private static final int WIDTH = 78;
+    static final String SKIPPED = "skipped";
+
+    private static final int MAX_LINES = 12;
     private static final int SKIPS_SHOWN = 5;
+    private static final int REASONS_SHOWN = 3;
     private static final int KNOWN_SHOWN = 3;
 
     /** Fewer judged calls say nothing about a kernel. */
@@ -37,14 +47,77 @@ final class KernelSummary {
 
     private final boolean verbose;
     private final List<TestResult> tests = new ArrayList<>();
-    private final List<String> lines = new ArrayList<>();
+    private final SummaryRows brief = new SummaryRows();
+    private final SummaryRows full = new SummaryRows();
+    /** Lines with a path, which must not be wrapped. */
+    private final List<String> unwrapped = new ArrayList<>();
+
+    private final Map<String, Long> counters = new LinkedHashMap<>();
 
     KernelSummary(boolean verbose) {
         this.verbose = verbose;
     }
 
+    List<TestResult> tests() {
+        return tests;
+    }
+
     RunResult result() {
-        return new RunResult(tests, lines);
+        return new RunResult(tests, lines());
+    }
+
+    /**
+     * The result with a sentence for its last line.
+     *
+     * @param passed what a pass says about the run; if empty, how many calls were made
+     */
+    RunResult concluded(List<TestResult> results, RunContext context, String passed) {
+        RunResult result = context.baseline().apply(new RunResult(results, lines()));
+        if (context.stop().requested()) {
+            result = result.interrupted();
+        }
+        JsonObject json = new JsonObject();
+        json.add("summary", Json.strings(fullLines()));
+        JsonObject numbers = new JsonObject();
+        counters.forEach((name, count) -> numbers.addProperty(name, count));
+        json.add("counters", numbers);
+        return new RunResult(result.tests(), result.summary(), sentence(result, passed), json, null);
+    }
+
+    private String sentence(RunResult result, String passed) {
+        return switch (result.verdict()) {
+            case FAIL -> {
+                List<String> titles = result.tests().stream()
+                        .filter(TestResult::isNewFailure)
+                        .map(test -> Signature.parse(test.signature()).title())
+                        .distinct()
+                        .toList();
+                yield "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(1, titles);
+            }
+            case INCONCLUSIVE, SKIP ->
+                result.tests().stream()
+                        .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
+                        .map(TestResult::message)
+                        .findFirst()
+                        .orElse("no test ran");
+            case PASS, REPRODUCED ->
+                passed.isEmpty()
+                        ? "no new failure in " + Phrases.count(counters.getOrDefault("calls", 0L), "call")
+                        : passed;
+        };
+    }
+
+    List<String> fullLines() {
+        return Stream.concat(full.lines().stream(), unwrapped.stream()).toList();
+    }
+
+    private List<String> lines() {
+        List<String> lines = new ArrayList<>(verbose ? full.lines() : brief.lines(MAX_LINES - unwrapped.size()));
+        lines.addAll(unwrapped);
+        if (verbose) {
+            counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        }
+        return lines;
     }
 
     void add(TestResult test) {
@@ -52,31 +125,37 @@ final class KernelSummary {
     }
 
     void line(String label, String text) {
-        lines.addAll(Wrap.words(String.format(Locale.ROOT, "%-10s", label), Output.oneLine(text), WIDTH));
+        brief.add(label, text);
+        full.add(label, text);
+    }
+
+    /** A line for --verbose and the reports. */
+    void detail(String label, String text) {
+        full.add(label, text);
     }
 
     private void counts(String label, String format, Object... values) {
-        line(label, String.format(Locale.ROOT, format, values));
+        detail(label, String.format(Locale.ROOT, format, values));
     }
 
     void problem(Path file, String text) {
-        lines.add(Output.oneLine(file + ": " + text));
+        unwrapped.add(Output.oneLine(file + ": " + text));
     }
 
     void unshrunk(Path file) {
-        lines.add("a failure was not shrunk; written to " + file);
+        unwrapped.add("a failure was not shrunk; written to " + file);
     }
 
     void written(Path file, boolean withheld) {
-        lines.add("written to " + file);
+        unwrapped.add("written to " + file);
         if (withheld) {
-            KernelFailures.ADVICE.lines().forEach(lines::add);
+            KernelFailures.ADVICE.lines().forEach(unwrapped::add);
         }
     }
 
     /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
     boolean testable(Capabilities kernel) {
-        counts("kernel", "Linux %s under QEMU, %d KB pages", kernel.release(), kernel.pageSize() / 1024);
+        line("kernel", "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         boolean swaps = Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
         if (swaps && kernel.has(Feature.MTE)) {
             return true;
@@ -93,15 +172,18 @@ final class KernelSummary {
     void replayed(List<TestResult> results) {
         Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
         results.forEach(test -> verdicts.merge(test.verdict(), 1, Integer::sum));
-        line(
+        int skipped = verdicts.getOrDefault(Verdict.SKIP, 0);
+        brief.add("tested", Phrases.count(results.size() - skipped, "replayed counterexample"));
+        if (skipped > 0) {
+            brief.add(SKIPPED, Phrases.count(skipped, "counterexample") + " that this kernel cannot replay");
+        }
+        detail(
                 "replayed",
                 results.size() + " counterexamples"
                         + verdicts.entrySet().stream()
                                 .map(entry -> ", " + entry.getValue() + " " + entry.getKey())
                                 .collect(Collectors.joining()));
-        if (verbose) {
-            results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(this::reason);
-        }
+        results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail("SKIP", reason(skip)));
     }
 
     /** Failures of the base on programs that the patched kernel passes. */
@@ -123,6 +205,10 @@ final class KernelSummary {
         long abandoned = done.group("abandoned ").values().stream()
                 .mapToLong(Long::longValue)
                 .sum();
+        brief.add(
+                "tested",
+                Phrases.count(done.get("calls"), "call") + ", " + Phrases.count(done.get("races"), "race") + ", "
+                        + Phrases.count(done.get("injected failures"), "injected failure"));
         counts(
                 "searched",
                 "%,d calls of %d kinds, %,d programs (%,d abandoned), seed %d",
@@ -150,18 +236,17 @@ final class KernelSummary {
                 done.get("calls") - done.get("calls unchecked"),
                 done.get("leak checks"),
                 done.get("contpte checks"));
-        List<String> known = search.bugs().stream()
-                .filter(Bug::known)
-                .map(bug -> bug.signature().title())
+        List<String> known = tests.stream()
+                .filter(TestResult::known)
+                .map(test -> Signature.parse(test.signature()).title())
                 .distinct()
                 .toList();
         if (!known.isEmpty()) {
-            line("known", first(verbose ? known.size() : KNOWN_SHOWN, known));
+            brief.add("known", Phrases.first(KNOWN_SHOWN, known));
+            detail("known", String.join(", ", known));
         }
         skipped(skips(campaign.kernel(), done));
-        if (verbose) {
-            done.group("").forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
-        }
+        counters.putAll(done.group(""));
         if (search.errors().isEmpty() && search.bugs().stream().allMatch(Bug::known)) {
             String judged = done.get("calls") + " calls judged, " + abandoned + " of " + done.get("programs")
                     + " programs abandoned";
@@ -170,6 +255,20 @@ final class KernelSummary {
                             ? TestResult.of("search", Verdict.INCONCLUSIVE, "only " + judged)
                             : TestResult.of("search", Verdict.PASS, judged));
         }
+    }
+
+    /** With {@code gaps}, the default summary too lists the built lines that never ran. */
+    void covered(CoverageReport report, boolean gaps) {
+        line("coverage", report.summary());
+        for (Gap gap : report.gaps()) {
+            detail("untested", gap.text());
+            if (gaps) {
+                brief.add("untested", gap.text());
+            }
+        }
+        report.places(Status.NOT_BUILT).forEach(place -> line("untested", "not built, " + place));
+        report.places(Status.FOLDED).forEach(place -> line("uncounted", place));
+        report.places(Status.EXEMPT).forEach(place -> line("uncounted", place));
     }
 
     private static List<TestResult> skips(Capabilities kernel, Statistics done) {
@@ -201,21 +300,16 @@ final class KernelSummary {
 
     private void skipped(List<TestResult> skips) {
         tests.addAll(skips);
-        if (verbose || skips.size() <= 3) {
-            skips.forEach(this::reason);
-            return;
+        skips.forEach(skip -> detail("SKIP", reason(skip)));
+        if (skips.size() <= REASONS_SHOWN) {
+            skips.forEach(skip -> brief.add(SKIPPED, reason(skip)));
+        } else {
+            List<String> names = skips.stream().map(TestResult::name).toList();
+            brief.add(SKIPPED, Phrases.first(SKIPS_SHOWN, names) + "; --verbose gives the reasons");
         }
-        line(
-                "SKIP",
-                first(SKIPS_SHOWN, skips.stream().map(TestResult::name).toList()) + "; --verbose gives the reasons");
     }
 
-    private static String first(int count, List<String> names) {
-        return names.stream().limit(count).collect(Collectors.joining(", "))
-                + (names.size() > count ? " and " + (names.size() - count) + " more" : "");
-    }
-
-    private void reason(TestResult skip) {
-        line("SKIP", skip.name() + ": " + skip.message());
+    private static String reason(TestResult skip) {
+        return skip.name() + ": " + skip.message();
     }
 }

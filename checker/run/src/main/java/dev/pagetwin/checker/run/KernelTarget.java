@@ -43,7 +43,9 @@ public record KernelTarget(
 
     @Override
     public RunResult check(RunContext context) {
-        return KernelRun.run(this, context, run -> run.check(coverage -> false)).result();
+        KernelSummary summary = new KernelSummary(verbose);
+        KernelRun.run(this, context, summary, run -> run.check(coverage -> false));
+        return summary.concluded(summary.tests(), context, "");
     }
 
     @Override

@@ -1,16 +1,19 @@
 package dev.pagetwin.checker.run;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.html.PatchPage;
 import dev.pagetwin.checker.kernel.build.Build;
 import dev.pagetwin.checker.kernel.build.KernelBuilder;
+import dev.pagetwin.checker.kernel.coverage.CoverageGate;
 import dev.pagetwin.checker.kernel.coverage.CoverageReport;
-import dev.pagetwin.checker.kernel.coverage.HunkCoverage;
+import dev.pagetwin.checker.kernel.coverage.Knob;
 import dev.pagetwin.checker.kernel.coverage.PatchCoverage;
+import dev.pagetwin.checker.kernel.coverage.Stacks;
 import dev.pagetwin.checker.kernel.fuzz.Capabilities;
+import dev.pagetwin.checker.kernel.fuzz.Failure;
 import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.fuzz.Replayer;
 import dev.pagetwin.checker.kernel.fuzz.Runner;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.kernel.patch.SeriesReader;
@@ -18,7 +21,7 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Phrases;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -42,17 +45,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link LinuxTarget}. */
 final class LinuxRun {
-    /** With an empty line and a wrapped verdict, the output has 25 lines. */
-    private static final int SUMMARY_LINES = 22;
-
     private final LinuxTarget target;
     private final LinuxTarget.Request request;
     private final RunContext context;
-    private final KernelSummary heading = new KernelSummary(false);
+    private final KernelSummary summary;
+    private final CoverageGate gate;
     private final Series series;
     private final LinuxKernels kernels;
     private final @Nullable Build baseBuild;
     private final Build patched;
+    private final Stacks stacks;
 
     /** A base kernel that boots. */
     private record Base(Build build, VmConfig vm, Capabilities kernel) {}
@@ -62,28 +64,32 @@ final class LinuxRun {
         this.target = target;
         this.request = target.request();
         this.context = context;
+        summary = new KernelSummary(request.verbose());
+        gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
         kernels = new LinuxKernels(target, series, context);
         int patches = series.patches().size();
-        heading.line(
+        summary.line(
                 "series",
                 patches == 0
                         ? "none: testing the tree itself"
                         : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
-        series.notes().forEach(note -> heading.line("series", note));
+        series.notes().forEach(note -> summary.line("series", note));
         if (patches > 0) {
             kernels.compileChanged();
         }
         Build base = null;
         BadInput broken = null;
         try {
+            OverallProgress.stage(context, 0.3);
             base = patches == 0 ? null : kernels.build(series.base());
         } catch (BadInput e) {
             broken = e;
-            heading.line("base", "does not build, so failures cannot be blamed on the series");
+            summary.line("base", "does not build, so failures cannot be blamed on the series");
         }
         baseBuild = base;
         try {
+            OverallProgress.stage(context, 0.2);
             patched = kernels.build(series.patched());
         } catch (BadInput e) {
             if (broken != null && KernelBuilder.isCompileError(broken)) {
@@ -92,12 +98,12 @@ final class LinuxRun {
             }
             throw e;
         }
-        int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
-        heading.line(
+        stacks = new Stacks(patched, target.setup().toolchain());
+        summary.detail(
                 "build",
-                compiled == 0 ? "nothing compiled" : compiled + (compiled == 1 ? " file" : " files") + " compiled");
+                Phrases.count(patched.compiled() + (base == null ? 0 : base.compiled()), "file") + " compiled");
         Path config = request.config();
-        heading.line(
+        summary.line(
                 "config",
                 (config == null ? "default" : config.toString())
                         + (request.debug() ? ", debug" : "")
@@ -107,20 +113,21 @@ final class LinuxRun {
     RunResult check() {
         if (series.patches().isEmpty()) {
             budget();
-            return alone(run -> run.check(ran -> false));
+            return alone(run -> run.check(ran -> false), "");
         }
         PatchCoverage coverage = coverage();
-        CoverageReport unrun = coverage.measure(new BitSet());
-        if (!coverage.changesCode()) {
-            return unsearched(unrun, "no code changed; the series builds, and no search was needed");
-        }
-        if (!unrun.untested().isEmpty() && !neverRan(unrun) && coverage.marks().isEmpty() && !request.allowUntested()) {
-            return unsearched(unrun, "the changed code is not built, so nothing ran; see --config");
+        CoverageReport unrun = coverage.lines(new BitSet());
+        if (!coverage.changesCode()
+                || unrun.nothingBuilt()
+                        && coverage.marks().isEmpty()
+                        && gate.judge(unrun).verdict() != Verdict.PASS) {
+            summary.line("kernel", "Linux " + LinuxKernels.release(patched) + ", not booted");
+            return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
         budget();
         Base base = bootBase();
         return compare(base, coverage, run -> {
-            run.check(ran -> neverRan(coverage.measure(ran)));
+            run.check(ran -> gate.wantsMoreSearch(coverage.measure(ran)));
             if (base != null) {
                 run.findFixed(() -> failuresOf(base));
             }
@@ -129,19 +136,19 @@ final class LinuxRun {
 
     RunResult replay(List<KernelInput> inputs) {
         return series.patches().isEmpty()
-                ? alone(run -> run.replay(inputs))
+                ? alone(run -> run.replay(inputs), "no new failure in the replayed counterexamples")
                 : compare(bootBase(), coverage(), run -> run.replay(inputs));
     }
 
     RunResult shrink(KernelInput.Calls input, Path file) {
-        return headed(KernelRun.run(kernel(kernels.vm(patched), bootBase()), context, run -> run.shrink(input, file))
-                .result());
+        KernelRun.run(kernel(kernels.vm(patched), bootBase()), context, summary, run -> run.shrink(input, file));
+        return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from a fresh boot");
     }
 
     private void budget() {
         Duration time = context.budget().time();
         Long steps = context.budget().steps();
-        heading.line(
+        summary.detail(
                 "budget",
                 time != null
                         ? time.toSeconds() + " s"
@@ -150,11 +157,17 @@ final class LinuxRun {
 
     private PatchCoverage coverage() {
         context.progress().at("reading line numbers", 0, 0);
-        return PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain());
-    }
-
-    private static boolean neverRan(CoverageReport report) {
-        return report.hunks().stream().anyMatch(hunk -> hunk.status() == HunkCoverage.Status.NEVER_RAN);
+        List<String> settings = Stream.concat(
+                        request.settings().stream().map(Setting::path),
+                        Stream.of(request.append().split("\\s+")))
+                .toList();
+        PatchCoverage coverage =
+                PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings);
+        for (Knob knob : coverage.knobs()) {
+            String state = !knob.writable() ? "read-only" : knob.isAmong(settings) ? "set" : "not set";
+            summary.line("knobs", knob.name() + " (" + knob.kind().text() + ", " + state + ")");
+        }
+        return coverage;
     }
 
     private @Nullable Base bootBase() {
@@ -166,13 +179,13 @@ final class LinuxRun {
         context.progress().at("booting the base", 0, 0);
         try (Runner runner = new Runner(vm)) {
             Map<Setting, String> refused = runner.refusedSettings();
-            refused.forEach((setting, error) -> heading.line("base", "runs without --set " + setting + ": " + error));
+            refused.forEach((setting, error) -> summary.line("base", "runs without --set " + setting + ": " + error));
             List<Setting> taken = vm.settings().stream()
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
             return new Base(build, vm.withSettings(taken), Capabilities.probe(runner));
         } catch (GuestException | Runner.Crash e) {
-            heading.line("base", "does not boot: " + e.getMessage());
+            summary.line("base", "does not boot: " + e.getMessage());
             return null;
         }
     }
@@ -180,14 +193,17 @@ final class LinuxRun {
     private List<KernelCex> failuresOf(Base base) {
         List<KernelCex> failures = BaseFailures.of(base.build(), kernel(base.vm(), null), context);
         if (failures == null) {
-            heading.line("fixed", "unknown: the search of the base did not finish");
+            summary.line(KernelSummary.SKIPPED, "the check for fixed failures: the search of the base did not finish");
             return List.of();
         }
         List<KernelCex> repeatable = failures.stream()
                 .filter(cex -> PatchVerdict.canShowFix(cex.finding()))
                 .toList();
         if (repeatable.size() < failures.size()) {
-            heading.line("base", "races not checked for a fix: " + (failures.size() - repeatable.size()));
+            summary.line(
+                    KernelSummary.SKIPPED,
+                    Phrases.count(failures.size() - repeatable.size(), "race")
+                            + " of the base in the check for fixed failures");
         }
         return repeatable;
     }
@@ -209,28 +225,22 @@ final class LinuxRun {
                 failFast);
     }
 
-    private RunResult alone(Consumer<KernelRun> command) {
-        writeLcov(new CoverageReport(List.of()));
-        return headed(KernelRun.run(kernel(kernels.vm(patched), null), context, command)
-                .result());
+    private RunResult alone(Consumer<KernelRun> command, String passed) {
+        writeLcov(CoverageReport.EMPTY);
+        KernelRun.run(kernel(kernels.vm(patched), null), context, summary, command);
+        return summary.concluded(summary.tests().stream().map(this::withLines).toList(), context, passed);
     }
 
     private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
         KernelTarget kernel = kernel(kernels.vm(patched).withMarks(coverage.marks()), base);
-        KernelRun.Done done = KernelRun.run(kernel, context, command);
+        KernelRun.Done done = KernelRun.run(kernel, context, summary, command);
+        OverallProgress.stage(context, 0.9);
         CoverageReport report = coverage.measure(done.coverage());
         Capabilities features = done.kernel();
-        List<TestResult> found =
-                new ArrayList<>(context.baseline().apply(done.result()).tests());
-        if (base != null && features != null) {
-            found.addAll(
-                    0,
-                    PatchVerdict.lostFeatures(base.kernel(), features).stream()
-                            .map(lost -> blameAtBoot(lost, base))
-                            .toList());
-        } else if (base != null) {
-            found.replaceAll(test -> test.isNewFailure() ? blameAtBoot(test, base) : test);
-        }
+        List<TestResult> lost =
+                base == null || features == null ? List.of() : PatchVerdict.lostFeatures(base.kernel(), features);
+        List<TestResult> found = new ArrayList<>(lost);
+        context.baseline().apply(done.result()).tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
         Set<String> explained = new HashSet<>();
         for (TestResult test : found) {
@@ -240,21 +250,57 @@ final class LinuxRun {
             } else if (finding != null
                     && features != null
                     && (explained.add(finding.failure().title()) || test.counterexample() != null)) {
-                tests.add(
-                        new PatchReport(series, kernels, coverage, new KernelFailures(kernel, features, context, true))
-                                .explain(test, finding));
+                tests.add(explain(test, finding, coverage, new KernelFailures(kernel, features, context, true)));
             } else {
-                tests.add(test.isNewFailure() ? PatchReport.atHunk(test, "Divergence", report, any -> true) : test);
+                boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
+                TestResult told =
+                        atBoot ? new PatchReport(series, context).explainBoot(test, blameAtBoot(test, base)) : test;
+                tests.add(told.isNewFailure() ? PatchReport.atLine(told, "Divergence", report, any -> true) : told);
             }
         }
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
             tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
         }
-        return covered(headed(new RunResult(tests, done.result().summary())), report, "");
+        return covered(tests, report, "no new failure; " + report.linesRan());
     }
 
-    private TestResult blameAtBoot(TestResult failure, Base base) {
-        PatchVerdict.Culprit patch = PatchVerdict.firstFailing(series.patches(), one -> {
+    private TestResult withLines(TestResult test) {
+        return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
+    }
+
+    private TestResult explain(TestResult test, Finding finding, PatchCoverage coverage, KernelFailures failures) {
+        Failure failure = finding.failure();
+        Finding located = new Finding(finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
+        Path file = test.counterexample();
+        return new PatchReport(series, context)
+                .explain(
+                        test,
+                        failures.cex(located, file == null ? Path.of(test.name()) : file),
+                        coverage.lines(instructions(failures, finding)),
+                        PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding, failures.kernel())));
+    }
+
+    /** Those of a run that fails, which the first one after a boot may not. */
+    private static BitSet instructions(KernelFailures failures, Finding finding) {
+        try (Runner runner = new Runner(failures.target().vm())) {
+            return Replayer.replay(runner, failures.kernel(), finding).trace().coverage();
+        } catch (GuestException | Runner.Crash e) {
+            return new BitSet();
+        }
+    }
+
+    private Verdict after(Series.Patch patch, Finding finding, Capabilities features) {
+        try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
+            Failure failure = Replayer.replay(runner, features, finding).failure();
+            // The program may also meet an unrelated bug of the base.
+            return failure != null && finding.failure().excusedBy(failure) ? Verdict.FAIL : Verdict.PASS;
+        } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
+            return Verdict.SKIP;
+        }
+    }
+
+    private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
+        return PatchVerdict.firstFailing(series.patches(), one -> {
             try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
                 return PatchVerdict.atBoot(failure, base.kernel(), Capabilities.probe(runner));
             } catch (Runner.Crash crash) {
@@ -263,45 +309,28 @@ final class LinuxRun {
                 return Verdict.SKIP;
             }
         });
-        return failure.withDetail((failure.detail().stripTrailing() + "\n"
-                        + String.join("\n", PatchReport.wrap("First failing patch: " + patch.text())))
-                .strip());
     }
 
-    private RunResult unsearched(CoverageReport report, String conclusion) {
-        heading.line("kernel", "Linux " + LinuxKernels.release(patched) + ", not booted");
-        return covered(heading.result(), report, conclusion);
-    }
-
-    private RunResult headed(RunResult result) {
-        return new RunResult(
-                result.tests(),
-                Stream.concat(heading.result().summary().stream(), result.summary().stream())
-                        .toList());
-    }
-
-    private RunResult covered(RunResult result, CoverageReport report, String conclusion) {
+    private RunResult covered(List<TestResult> results, CoverageReport report, String passed) {
         writeLcov(report);
-        List<TestResult> tests = new ArrayList<>(result.tests());
-        tests.add(PatchVerdict.coverage(
-                report.untested().stream()
-                        .map(hunk -> hunk.location() + " " + hunk.text())
-                        .toList(),
-                request.allowUntested()));
-        List<String> lines = new ArrayList<>(result.summary());
-        lines.add("coverage  " + report.summary()
-                + (request.allowUntested() && !report.untested().isEmpty() ? "; the rest is accepted" : ""));
-        lines.addAll(
-                report.terminal(request.verbose() ? Integer.MAX_VALUE : Math.max(0, SUMMARY_LINES - lines.size())));
-        JsonObject json = new JsonObject();
-        json.add("summary", Json.strings(lines));
-        json.add("coverage", report.json());
-        List<String> failures = tests.stream()
+        List<TestResult> tests = new ArrayList<>(results);
+        TestResult coverage = gate.judge(report);
+        tests.add(coverage);
+        // A failure ends the search early, and a shortfall is explained below the summary.
+        summary.covered(
+                report, coverage.verdict() == Verdict.PASS && tests.stream().noneMatch(TestResult::isNewFailure));
+        RunResult result = summary.concluded(tests, context, passed);
+        result.json().add("coverage", report.json());
+        List<String> failures = result.tests().stream()
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + "\n" + test.text() + "\n" + test.detail())
                 .toList();
         return new RunResult(
-                tests, lines, conclusion, json, verdict -> PatchPage.html(verdict, result.summary(), failures, report));
+                result.tests(),
+                result.summary(),
+                result.conclusion(),
+                result.json(),
+                verdict -> PatchPage.html(verdict, summary.fullLines(), failures, report));
     }
 
     private void writeLcov(CoverageReport report) {

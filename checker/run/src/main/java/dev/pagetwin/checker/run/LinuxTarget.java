@@ -35,7 +35,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             String append,
             List<Setting> settings,
             String words,
-            boolean allowUntested,
+            int failUnder,
             @Nullable Path lcov,
             boolean verbose,
             boolean failFast) {}
@@ -71,7 +71,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
         try {
-            return command.apply(new LinuxRun(this, context));
+            return command.apply(new LinuxRun(this, OverallProgress.in(context)));
         } catch (SetupException e) {
             throw context.stop().requested()
                     ? new Unsupported("INCONCLUSIVE: interrupted during setup")

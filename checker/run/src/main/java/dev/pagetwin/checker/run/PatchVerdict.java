@@ -59,18 +59,6 @@ final class PatchVerdict {
                         false);
     }
 
-    /** The result for the hunks with code that was not built or never ran. */
-    static TestResult coverage(List<String> untested, boolean allowed) {
-        if (untested.isEmpty()) {
-            return TestResult.of("patch coverage", Verdict.PASS, "every hunk with code ran");
-        }
-        String text = untested.get(0) + (untested.size() > 1 ? ", and " + (untested.size() - 1) + " more" : "");
-        return TestResult.of(
-                "patch coverage",
-                allowed ? Verdict.PASS : Verdict.INCONCLUSIVE,
-                text + (allowed ? " (accepted)" : " (--allow-untested accepts that)"));
-    }
-
     /**
      * Names the first patch after which a program fails. It passes on the base, and fails after the last patch.
      *

@@ -126,7 +126,8 @@ public final class RandomCheck {
         return new RunResult(
                 tests,
                 summary,
-                report.conclusion(),
+                // The conclusion does not mention known failures; the counts do.
+                tests.stream().anyMatch(TestResult::known) ? "" : report.conclusion(),
                 CheckJson.of(report),
                 last -> RunPages.of(report, links, throughput, searched.longRun())
                         .html(last));

@@ -2,12 +2,11 @@ package dev.pagetwin.checker.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.coverage.ChangedLine;
 import dev.pagetwin.checker.kernel.coverage.CoverageReport;
 import dev.pagetwin.checker.kernel.coverage.HunkCoverage;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class PatchPageTest {
@@ -15,9 +14,9 @@ class PatchPageTest {
     void annotatesAndEscapesTheDiff() {
         var hunk = new Series.Hunk(2, 1, 2, 1);
         var file = new Series.FileChange("mm/a.c", "a\nold\nz\n", "a\n\t<new>\nz\n", List.of(hunk));
-        var status = HunkCoverage.Status.NEVER_RAN;
+        var line = new ChangedLine("mm/a.c", 2, "f", ChangedLine.Status.NEVER_RAN, "");
         var report =
-                new CoverageReport(List.of(new HunkCoverage(file, hunk, status, "", new TreeMap<>(Map.of(2, status)))));
+                new CoverageReport(List.of(new HunkCoverage(file, hunk, List.of(line), false)), List.of(), List.of());
         assertThat(PatchPage.html("FAIL", List.of("the summary"), List.of("lost\n<tags>"), report))
                 .containsSubsequence(
                         "the summary",

@@ -45,16 +45,6 @@ class PatchVerdictTest {
     }
 
     @Test
-    void anUntestedHunkIsIncompleteUnlessAllowedAndHidesNoFailure() {
-        List<String> hunks = List.of("mm/a.c:1 never ran");
-        assertThat(exitCode(PatchVerdict.coverage(List.of(), false))).isZero();
-        assertThat(exitCode(PatchVerdict.coverage(hunks, false))).isEqualTo(3);
-        assertThat(exitCode(PatchVerdict.coverage(hunks, true))).isZero();
-        assertThat(exitCode(PatchVerdict.coverage(hunks, false), found(true, false)))
-                .isEqualTo(1);
-    }
-
-    @Test
     void onlyAFeatureOfTheBaseCanBeLost() {
         Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
         assertThat(PatchVerdict.lostFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);

@@ -3,13 +3,18 @@ package dev.pagetwin.checker.kernel.coverage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The arms of a file's {@code #if}s, and whether the line table or the config shows that they were compiled. */
 record Conditionals(List<Arm> arms) {
+    private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("CONFIG_(X86|PPC|S390|RISCV|SPARC|MIPS"
+            + "|LOONGARCH|PARISC|ALPHA|ARM|ARC|M68K|SUPERH|XTENSA|UML)(_?(32|64))?");
+
     /** Ordered so that "and" is the minimum and "or" the maximum. */
     enum Truth {
         NO,
@@ -29,8 +34,12 @@ record Conditionals(List<Arm> arms) {
         }
     }
 
-    /** From the line of one directive to that of the next. */
-    record Arm(int first, int last, Truth built) {
+    /**
+     * From the line of one directive to that of the next.
+     *
+     * @param absence what its code counts as if it is not built
+     */
+    record Arm(int first, int last, Truth built, Probe absence) {
         boolean contains(int line) {
             return first < line && line < last;
         }
@@ -63,13 +72,21 @@ record Conditionals(List<Arm> arms) {
             Truth built = code.get(first, last).isEmpty()
                     ? taken.not().and(evaluate(chain.get(i).words(), options))
                     : Truth.YES;
-            arms.add(new Arm(first, last, built));
+            arms.add(new Arm(first, last, built, absence(chain.get(i).words())));
             // A header is compiled both as C and as assembly.
             taken = chain.get(i).words().stream().anyMatch(word -> word.startsWith("__ASSEMBL"))
                     ? Truth.UNKNOWN
                     : taken.or(built);
         }
         return arms;
+    }
+
+    /** Code that waits for an option is untested. A fallback for a kernel without the option is not. */
+    private static Probe absence(List<String> directive) {
+        if (directive.get(1).matches("else|ifndef") || directive.get(2).equals("!")) {
+            return Probe.ELSE;
+        }
+        return directive.stream().anyMatch(OTHER_ARCHITECTURE.asMatchPredicate()) ? Probe.ARCHITECTURE : Probe.IFDEF;
     }
 
     private static Truth evaluate(List<String> words, Set<String> options) {
@@ -102,7 +119,16 @@ record Conditionals(List<Arm> arms) {
 
     /** Whether the place just before this line was left out. */
     boolean excludes(int line) {
-        return arms.stream().anyMatch(arm -> arm.built == Truth.NO && arm.first < line && line <= arm.last);
+        return !absence(line).equals(Probe.NO_CODE);
+    }
+
+    /** Why the place just before this line was left out: the outermost arm decides. */
+    Probe absence(int line) {
+        return arms.stream()
+                .filter(arm -> arm.built == Truth.NO && arm.first < line && line <= arm.last)
+                .min(Comparator.comparingInt(Arm::first))
+                .map(Arm::absence)
+                .orElse(Probe.NO_CODE);
     }
 
     /** Whether a line is sure to be compiled if the witness is. */

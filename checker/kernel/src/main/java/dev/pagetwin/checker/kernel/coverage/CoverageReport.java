@@ -2,92 +2,111 @@ package dev.pagetwin.checker.kernel.coverage;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.Comparator;
+import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.report.Phrases;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Locale;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The measured coverage of a series, and its text formats. */
-public record CoverageReport(List<HunkCoverage> hunks) {
-    private static final int COLUMNS = 78;
+/**
+ * The measured coverage of a series, and its text formats.
+ *
+ * @param gaps those behind a knob first, then whole functions
+ * @param knobs all that the series adds
+ */
+public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
+    public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
 
-    /** The hunks with executable code that is not known to have run. */
-    public List<HunkCoverage> untested() {
-        return hunks.stream().filter(HunkCoverage::untested).toList();
+    /** Up to this many functions are named with their lines. */
+    private static final int FEW_FUNCTIONS = 3;
+
+    private static final int MAX_FUNCTIONS = 8;
+
+    public List<ChangedLine> lines() {
+        return hunks.stream().flatMap(hunk -> hunk.lines().stream()).toList();
     }
 
-    public int lines() {
-        return hunks.stream().mapToInt(hunk -> hunk.lines().size()).sum();
+    public int count(Status status) {
+        return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
     }
 
-    public int linesRan() {
-        return hunks.stream().mapToInt(HunkCoverage::linesRan).sum();
+    /** The number of lines that should run. */
+    public int counted() {
+        return (int) lines().stream().filter(ChangedLine::counts).count();
     }
 
+    /** Whether there is changed code, but none that a program could run. */
+    public boolean nothingBuilt() {
+        return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
+    }
+
+    /** Such as {@code 14 of 16 changed lines ran}. */
+    public String linesRan() {
+        if (counted() == 0) {
+            return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
+        }
+        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(counted(), "changed line"));
+    }
+
+    /** {@link #linesRan}, with the functions. */
     public String summary() {
-        long code = hunks.stream()
-                .filter(hunk -> hunk.status() != HunkCoverage.Status.NO_CODE)
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
+        long ran = functions.stream()
+                .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
                 .count();
-        return code == 0
-                ? "no executable code changed"
-                : (code - untested().size()) + " of " + code + " hunks"
-                        + (lines() == 0 ? "" : " and " + linesRan() + " of " + lines() + " changed lines") + " ran";
+        return linesRan()
+                + (functions.isEmpty() ? "" : ", in " + ran + " of " + Phrases.count(functions.size(), "function"));
     }
 
-    /** An indented line for each hunk, untested ones first. The last of {@code limit} lines counts the rest. */
-    public List<String> terminal(int limit) {
-        List<HunkCoverage> sorted = hunks.stream()
-                .sorted(Comparator.comparing(HunkCoverage::status))
+    /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
+    public List<String> places(Status status) {
+        return group(line -> line.status() == status, ChangedLine::reason).stream()
+                .map(lines ->
+                        (status == Status.FOLDED ? status.text() : lines.get(0).reason()) + ": "
+                                + group(lines, ChangedLine::path).stream()
+                                        .map(ChangedLine::location)
+                                        .collect(Collectors.joining(", ")))
                 .toList();
-        List<HunkCoverage> shown = sorted.size() <= limit ? sorted : sorted.subList(0, Math.max(0, limit - 1));
-        int widest =
-                shown.stream().mapToInt(hunk -> hunk.location().length()).max().orElse(0);
-        List<String> lines = new ArrayList<>();
-        for (HunkCoverage hunk : shown) {
-            int width = Math.min(widest, COLUMNS - 4 - hunk.text().length());
-            int excess = hunk.location().length() - width;
-            lines.add("  "
-                    + (excess > 0
-                            ? "..." + hunk.location().substring(excess + 3)
-                            : hunk.location() + " ".repeat(-excess))
-                    + "  " + hunk.text());
-        }
-        if (shown.size() < sorted.size() && limit > 0) {
-            lines.add("  and " + (sorted.size() - shown.size()) + " more hunks, "
-                    + Math.max(0, untested().size() - shown.size()) + " of them untested");
-        }
-        return lines;
     }
 
-    /** For each file, the changed lines that ran, as {@code file:1-3,7}. A deletion counts as the line before it. */
-    public List<String> ranLines() {
-        List<String> texts = new ArrayList<>();
-        byFile().forEach((path, lines) -> {
-            BitSet ran = new BitSet();
-            lines.forEach((line, status) -> ran.set(line, status == HunkCoverage.Status.RAN));
-            if (!ran.isEmpty()) {
-                texts.add(path + ":"
-                        + ran.stream()
-                                .filter(line -> !ran.get(line - 1))
-                                .mapToObj(line -> line + (ran.get(line + 1) ? "-" + (ran.nextClearBit(line) - 1) : ""))
-                                .collect(Collectors.joining(",")));
-            }
-        });
-        return texts;
+    /** Where changed code ran, in a few lines however large the series is. Empty if none did. */
+    public String functionsThatRan() {
+        Collection<List<ChangedLine>> ran = group(ChangedLine::ran, line -> line.path() + ":" + line.function());
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
+        if (ran.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
+            return Phrases.first(
+                    FEW_FUNCTIONS,
+                    ran.stream()
+                            .map(lines -> ChangedLine.location(lines)
+                                    + (lines.get(0).function().isEmpty()
+                                            ? ""
+                                            : " in " + lines.get(0).function() + "()"))
+                            .toList());
+        }
+        return Phrases.first(
+                MAX_FUNCTIONS,
+                functions.stream().map(lines -> lines.get(0).function() + "()").toList());
     }
 
-    /** Lines that were not built have a count of 0, so that no consumer overlooks them. */
+    /** The lines that count. Those that were not built have a count of 0, so that no consumer overlooks them. */
     public String lcov() {
         StringBuilder text = new StringBuilder();
-        byFile().forEach((path, lines) -> text.append(lcov(
-                path,
-                lines.keySet().stream().mapToInt(Integer::intValue),
-                line -> lines.get(line) == HunkCoverage.Status.RAN)));
+        for (List<ChangedLine> file : group(ChangedLine::counts, ChangedLine::path)) {
+            List<Integer> ran = file.stream()
+                    .filter(ChangedLine::ran)
+                    .map(ChangedLine::number)
+                    .toList();
+            text.append(lcov(
+                    file.get(0).path(),
+                    file.stream().mapToInt(ChangedLine::number).distinct(),
+                    ran::contains));
+        }
         return text.toString();
     }
 
@@ -99,35 +118,83 @@ public record CoverageReport(List<HunkCoverage> hunks) {
 
     public JsonObject json() {
         JsonObject json = new JsonObject();
-        json.addProperty("lines", lines());
-        json.addProperty("linesRan", linesRan());
-        json.addProperty("untestedHunks", untested().size());
-        JsonArray array = new JsonArray();
-        for (HunkCoverage hunk : hunks) {
-            JsonObject entry = new JsonObject();
-            entry.addProperty("path", hunk.file().path());
-            entry.addProperty("line", hunk.line());
-            entry.addProperty("added", hunk.hunk().newCount());
-            entry.addProperty("deleted", hunk.hunk().oldCount());
-            entry.addProperty("status", hunk.status().text());
-            entry.addProperty("text", hunk.text());
-            JsonObject lines = new JsonObject();
-            hunk.lines().forEach((line, status) -> lines.addProperty(line.toString(), status.text()));
-            entry.add("lines", lines);
-            array.add(entry);
-        }
-        json.add("hunks", array);
+        json.addProperty("lines", counted());
+        json.addProperty("linesRan", count(Status.RAN));
+        json.add("functions", array(functions(line -> true), CoverageReport::functionJson));
+        json.add("gaps", array(gaps, CoverageReport::json));
+        json.add("knobs", array(knobs, CoverageReport::json));
+        json.add("hunks", array(hunks, CoverageReport::json));
         return json;
     }
 
-    private Map<String, Map<Integer, HunkCoverage.Status>> byFile() {
-        Map<String, Map<Integer, HunkCoverage.Status>> files = new TreeMap<>();
-        for (HunkCoverage hunk : hunks) {
-            if (hunk.status() != HunkCoverage.Status.NO_CODE) {
-                files.computeIfAbsent(hunk.file().path(), any -> new TreeMap<>())
-                        .putAll(hunk.lines().isEmpty() ? Map.of(hunk.line(), hunk.status()) : hunk.lines());
-            }
+    private static JsonObject functionJson(List<ChangedLine> lines) {
+        JsonObject json = place(lines.get(0).path(), lines.get(0).number());
+        json.addProperty("name", lines.get(0).function());
+        json.addProperty("lines", lines.stream().filter(ChangedLine::counts).count());
+        json.addProperty("linesRan", lines.stream().filter(ChangedLine::ran).count());
+        return json;
+    }
+
+    private static JsonObject json(Gap gap) {
+        JsonObject json = place(gap.lines().get(0).path(), gap.lines().get(0).number());
+        json.addProperty("function", gap.function());
+        json.addProperty("wholeFunction", gap.wholeFunction());
+        json.addProperty("lines", gap.lines().size());
+        Condition condition = gap.condition();
+        if (condition != null) {
+            JsonObject last = place(condition.path(), condition.line());
+            last.addProperty("text", condition.text());
+            json.add("lastCondition", last);
         }
-        return files;
+        json.add("knobs", array(gap.knobs(), CoverageReport::json));
+        return json;
+    }
+
+    private static JsonObject json(Knob knob) {
+        JsonObject json = place(knob.path(), knob.line());
+        json.addProperty("name", knob.name());
+        json.addProperty("kind", knob.kind().text());
+        json.addProperty("writable", knob.writable());
+        return json;
+    }
+
+    private static JsonObject json(HunkCoverage hunk) {
+        JsonObject json = place(hunk.file().path(), hunk.line());
+        json.addProperty("added", hunk.hunk().newCount());
+        json.addProperty("deleted", hunk.hunk().oldCount());
+        json.addProperty("text", hunk.text());
+        JsonObject lines = new JsonObject();
+        hunk.lines()
+                .forEach(line -> lines.addProperty(
+                        Integer.toString(line.number()), line.status().text()));
+        json.add("lines", lines);
+        return json;
+    }
+
+    private static JsonObject place(String path, int line) {
+        JsonObject json = new JsonObject();
+        json.addProperty("path", path);
+        json.addProperty("line", line);
+        return json;
+    }
+
+    private static <T> JsonArray array(Collection<T> items, Function<T, JsonObject> json) {
+        JsonArray array = new JsonArray();
+        items.forEach(item -> array.add(json.apply(item)));
+        return array;
+    }
+
+    private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
+        return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
+    }
+
+    private Collection<List<ChangedLine>> group(Predicate<ChangedLine> filter, Function<ChangedLine, String> key) {
+        return group(lines().stream().filter(filter).toList(), key);
+    }
+
+    static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
+        return lines.stream()
+                .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
+                .values();
     }
 }

@@ -1,42 +1,20 @@
 package dev.pagetwin.checker.kernel.coverage;
 
+import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.kernel.patch.Series;
-import java.util.SortedMap;
+import dev.pagetwin.checker.report.Phrases;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * The coverage of one hunk.
  *
- * @param reason why it was not built; otherwise empty
- * @param lines its executable lines; empty for a deletion or a label, which count by the surrounding code
+ * @param lines empty if it changes no executable code
+ * @param deletion whether it adds no code, so that one line stands for the code around it
  */
-public record HunkCoverage(
-        Series.FileChange file, Series.Hunk hunk, Status status, String reason, SortedMap<Integer, Status> lines) {
-    /** The result for a line or a hunk, worst first. A hunk ran if one of its lines did. */
-    public enum Status {
-        NOT_BUILT("not built"),
-        NEVER_RAN("never ran"),
-        /** Part of built code, but with no instruction of its own to show that it ran. */
-        FOLDED("folded"),
-        RAN("ran"),
-        NO_CODE("no executable code");
-
-        private final String text;
-
-        Status(String text) {
-            this.text = text;
-        }
-
-        public String text() {
-            return text;
-        }
-    }
-
-    public boolean untested() {
-        return status != Status.RAN && status != Status.NO_CODE;
-    }
-
-    public int linesRan() {
-        return (int) lines.values().stream().filter(Status.RAN::equals).count();
+public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
+    public int count(Status status) {
+        return (int) lines.stream().filter(line -> line.status() == status).count();
     }
 
     /** Its first line in the patched file; for a deletion, the line before. */
@@ -51,15 +29,21 @@ public record HunkCoverage(
 
     /** Such as {@code 2 of 3 lines ran}. */
     public String text() {
-        return switch (status) {
-            case NO_CODE -> status.text();
-            case NOT_BUILT -> status.text() + " (" + reason + ")";
-            case NEVER_RAN -> lines.isEmpty() ? "surrounding code never ran" : status.text();
+        if (lines.isEmpty()) {
+            return "no executable code";
+        }
+        if (count(Status.RAN) > 0) {
+            long counted = lines.stream().filter(ChangedLine::counts).count();
+            return deletion
+                    ? "surrounding code ran"
+                    : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
+        }
+        ChangedLine worst =
+                lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
+        return switch (worst.status()) {
+            case NOT_BUILT, EXEMPT -> worst.status().text() + " (" + worst.reason() + ")";
             case FOLDED -> "folded: cannot tell whether it ran";
-            case RAN ->
-                lines.isEmpty()
-                        ? "surrounding code ran"
-                        : linesRan() + " of " + lines.size() + (lines.size() == 1 ? " line ran" : " lines ran");
+            case NEVER_RAN, RAN -> deletion ? "surrounding code never ran" : "never ran";
         };
     }
 }

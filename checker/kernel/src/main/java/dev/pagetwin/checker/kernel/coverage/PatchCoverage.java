@@ -1,18 +1,23 @@
 package dev.pagetwin.checker.kernel.coverage;
 
 import dev.pagetwin.checker.kernel.build.Build;
+import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Maps the changed lines of a series to instructions of the patched kernel. */
 public final class PatchCoverage {
@@ -20,23 +25,42 @@ public final class PatchCoverage {
             "(Documentation|LICENSES|tools)/.*|.*\\.(rst|txt|md)|(.*/)?(MAINTAINERS|CREDITS|COPYING|README|\\.[^/]*)");
     private static final Pattern OBJECT = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
 
-    /** {@code around} stands for a hunk whose new lines have no code, or holds the conditions of a folded one. */
-    private record Plan(Series.FileChange file, Series.Hunk hunk, Map<Integer, Probe> lines, Probe around) {}
+    private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("arch/(?!arm64/).*/.*");
+
+    /** What shows that a line ran. The probe of a folded line is its condition, which only shows that it may have. */
+    private record Site(int line, Probe probe, boolean folded) {}
+
+    private record Plan(Series.FileChange file, Series.Hunk hunk, List<Site> sites, boolean deletion) {}
 
     private final List<Plan> plans = new ArrayList<>();
     private final PatchedTree tree;
+    private final LineTable table;
     private final Probes probes;
+    private final List<Knob> knobs;
+    private final List<String> settings;
+    private final Map<String, Map<String, String>> exemptions = new HashMap<>();
     private boolean changesCode;
 
-    private PatchCoverage(PatchedTree tree, LineTable table) {
+    private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
+        Probes probes = new Probes(table, tree);
         this.tree = tree;
-        this.probes = new Probes(table, tree);
+        this.table = table;
+        this.probes = probes;
+        this.settings = settings;
+        this.knobs = Knobs.addedBy(
+                series,
+                tree,
+                (file, line) -> tree.inputs().contains(file.path())
+                        && !probes.conditionals(file).excludes(line));
     }
 
-    /** {@code tree} is the user's tree, in which the uses of changed macros and variables are looked up. */
-    public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools) {
-        PatchCoverage coverage =
-                new PatchCoverage(new PatchedTree(tree, series, patched), LineTable.of(patched, tools));
+    /**
+     * @param tree the user's tree, in which the uses of changed macros and variables are looked up
+     * @param settings the files that the run writes, and its kernel parameters
+     */
+    public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools, List<String> settings) {
+        PatchCoverage coverage = new PatchCoverage(
+                new PatchedTree(tree, series, patched), LineTable.of(patched, tools), series, settings);
         for (Series.FileChange change : series.changes()) {
             boolean built = patched.inputs().contains(change.path());
             if (!built && NOT_KERNEL.matcher(change.path()).matches()) {
@@ -55,6 +79,10 @@ public final class PatchCoverage {
         return changesCode;
     }
 
+    public List<Knob> knobs() {
+        return knobs;
+    }
+
     /** The instructions to aim at. Those of a Makefile's lines are left out: they are whole files. */
     public BitSet marks() {
         BitSet marks = new BitSet();
@@ -66,31 +94,129 @@ public final class PatchCoverage {
 
     /** The compiler often merges error paths, and such a hunk is somewhere in its function. */
     private Probe aim(Plan plan) {
-        Probe own = Probe.any(Stream.concat(plan.lines.values().stream(), Stream.of(plan.around)));
+        Probe own = Probe.any(plan.sites.stream().map(Site::probe));
         return own.equals(Probe.OPTIMISED) ? probes.function(tree.file(plan.file.path()), plan.hunk.newFirst()) : own;
     }
 
-    public CoverageReport measure(BitSet ran) {
-        return new CoverageReport(plans.stream().map(plan -> measure(plan, ran)).toList());
+    /** The status of each line, without the search for what kept the others from running. */
+    public CoverageReport lines(BitSet ran) {
+        return new CoverageReport(plans.stream().map(plan -> measure(plan, ran)).toList(), List.of(), knobs);
     }
 
-    private static HunkCoverage measure(Plan plan, BitSet ran) {
-        Probe all = Probe.any(Stream.concat(plan.lines.values().stream(), Stream.of(plan.around)));
-        HunkCoverage.Status status = all.status(ran);
-        HunkCoverage.Status folded = status == HunkCoverage.Status.RAN ? HunkCoverage.Status.FOLDED : status;
-        SortedMap<Integer, HunkCoverage.Status> lines = new TreeMap<>();
-        plan.lines.forEach(
-                (line, probe) -> lines.put(line, probe.equals(Probe.OPTIMISED) ? folded : probe.status(ran)));
-        boolean witnessed = lines.isEmpty() || lines.containsValue(HunkCoverage.Status.RAN);
-        return new HunkCoverage(plan.file, plan.hunk, witnessed ? status : folded, all.missing(), lines);
+    public CoverageReport measure(BitSet ran) {
+        CoverageReport report = lines(ran);
+        return new CoverageReport(report.hunks(), gaps(report.lines(), ran), knobs);
+    }
+
+    private HunkCoverage measure(Plan plan, BitSet ran) {
+        return new HunkCoverage(
+                plan.file,
+                plan.hunk,
+                plan.sites.stream()
+                        .map(site -> measure(plan.file.path(), site, ran))
+                        .toList(),
+                plan.deletion);
+    }
+
+    private ChangedLine measure(String path, Site site, BitSet ran) {
+        String function = function(path, site.line).map(SourceFunction::name).orElse("");
+        Probe probe = site.probe;
+        if (probe.ran(ran)) {
+            return new ChangedLine(path, site.line, function, site.folded ? Status.FOLDED : Status.RAN, "");
+        }
+        String exemption = probe.equals(Probe.ELSE) || probe.equals(Probe.ARCHITECTURE)
+                ? probe.missing()
+                : !probe.built() && OTHER_ARCHITECTURE.matcher(path).matches()
+                        ? Probe.ARCHITECTURE.missing()
+                        : function.isEmpty() ? "" : exemptions(path).getOrDefault(function, "");
+        if (!exemption.isEmpty()) {
+            return new ChangedLine(path, site.line, function, Status.EXEMPT, exemption);
+        }
+        return new ChangedLine(
+                path, site.line, function, probe.built() ? Status.NEVER_RAN : Status.NOT_BUILT, probe.missing());
+    }
+
+    /** The functions of a file that no program and no option runs, with their helpers, and the reason for each. */
+    private Map<String, String> exemptions(String path) {
+        return exemptions.computeIfAbsent(path, any -> {
+            SourceFile file = tree.file(path);
+            Map<String, String> reasons = new HashMap<>();
+            knobs.stream()
+                    .filter(knob -> knob.path().equals(path))
+                    .forEach(knob -> knob.readers().forEach(name -> reasons.put(name, "shows a new knob")));
+            file.functions().stream()
+                    .filter(function -> function.signature().words().contains("__exit"))
+                    .forEach(function -> reasons.put(function.name(), "__exit"));
+            // A helper comes before its callers.
+            for (int i = file.functions().size() - 1; i >= 0 && !reasons.isEmpty(); i--) {
+                SourceFunction helper = file.functions().get(i);
+                List<String> users = file.on(1, Integer.MAX_VALUE)
+                        .mapToObj(file.units()::get)
+                        .filter(unit ->
+                                unit != helper.signature() && unit.words().contains(helper.name()))
+                        .map(unit -> file.functionAt(unit.first())
+                                .map(SourceFunction::name)
+                                .orElse(""))
+                        .map(user -> reasons.getOrDefault(user, ""))
+                        .toList();
+                if (helper.local() && !users.isEmpty() && !users.contains("")) {
+                    reasons.put(helper.name(), users.get(0));
+                }
+            }
+            return reasons;
+        });
+    }
+
+    private List<Gap> gaps(List<ChangedLine> lines, BitSet ran) {
+        LastConditions conditions = new LastConditions(tree, table, ran);
+        List<Knob> unset =
+                knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
+        Function<ChangedLine, Optional<Condition>> last = line ->
+                function(line.path(), line.number()).flatMap(function -> conditions.before(function, line.number()));
+        List<ChangedLine> missed = lines.stream()
+                .filter(line -> line.status() == Status.NEVER_RAN
+                        // A folded line behind a knob that nothing set is no likelier to have run than any other.
+                        || line.status() == Status.FOLDED
+                                && !guards(unset, line, last.apply(line)).isEmpty())
+                .toList();
+        List<Gap> gaps = new ArrayList<>();
+        for (List<ChangedLine> group :
+                CoverageReport.group(missed, line -> line.path() + ":" + line.function() + last.apply(line))) {
+            ChangedLine first = group.get(0);
+            Optional<Condition> condition = last.apply(first);
+            boolean whole = function(first.path(), first.number())
+                    .filter(function -> !conditions.entered(function))
+                    .filter(function -> !table.instructions(function.path(), function.first(), function.last())
+                            .isEmpty())
+                    .isPresent();
+            gaps.add(new Gap(group, whole, condition.orElse(null), guards(unset, first, condition)));
+        }
+        gaps.sort(Comparator.comparing((Gap gap) -> gap.knobs().isEmpty())
+                .thenComparing(gap -> gap.condition() == null && !gap.knobs().isEmpty())
+                .thenComparing(gap -> !gap.wholeFunction()));
+        return gaps;
+    }
+
+    private static List<Knob> guards(List<Knob> knobs, ChangedLine line, Optional<Condition> last) {
+        Set<String> tested = last.map(Condition::names).orElse(Set.of());
+        return knobs.stream()
+                .filter(knob -> !Collections.disjoint(knob.state(), tested)
+                        || last.isEmpty()
+                                && knob.path().equals(line.path())
+                                && knob.writers().contains(line.function()))
+                .toList();
+    }
+
+    private Optional<SourceFunction> function(String path, int line) {
+        return SourceFile.isSource(path) ? tree.file(path).functionAt(line) : Optional.empty();
     }
 
     private void addWithoutCode(Series.FileChange change, Series.Hunk hunk) {
-        plans.add(new Plan(change, hunk, Map.of(), Probe.NO_CODE));
+        plans.add(new Plan(change, hunk, List.of(), false));
     }
 
     private void addSource(Series.FileChange change, boolean built) {
-        SourceFile before = SourceFile.of(change.path(), change.before());
+        SourceFile before = tree.before(change.path());
         SourceFile after = tree.file(change.path());
         boolean differs = !before.words().equals(after.words());
         changesCode |= differs;
@@ -105,6 +231,7 @@ public final class PatchCoverage {
             List<String> now = after.words(
                     hunk.newFirst(), last ? Integer.MAX_VALUE : hunks.get(i + 1).newFirst() - 1);
             if (!differs
+                    || onlyAccompanies(before, after, hunk, hunks)
                     || change.after().isEmpty()
                     || now.equals(was.stream()
                             .map(word -> renames.getOrDefault(word, word))
@@ -112,35 +239,63 @@ public final class PatchCoverage {
                 addWithoutCode(change, hunk);
                 continue;
             }
-            Map<Integer, Probe> lines = new TreeMap<>();
-            after.tokens().stream()
-                    .mapToInt(Token::line)
-                    .filter(line -> hunk.newFirst() <= line && line <= hunk.newLast())
-                    .distinct()
-                    .forEach(line -> lines.put(line, built ? probes.line(after, line) : Probe.FILE));
-            lines.values().removeIf(Probe.NO_CODE::equals);
-            plans.add(
-                    lines.isEmpty()
-                            ? new Plan(change, hunk, lines, built ? around(before, after, hunk) : Probe.FILE)
-                            : withCode(change, hunk, lines));
+            List<Site> sites = sites(after, hunk, built);
+            if (sites.isEmpty()) {
+                Site around = site(after, hunk.newFirst(), built ? around(before, after, hunk) : Probe.FILE);
+                addDeletion(change, hunk, around.probe, around.folded);
+            } else {
+                plans.add(new Plan(change, hunk, sites, false));
+            }
         }
     }
 
-    /** The condition of a folded branch shows that it was built and where to aim, but not that it was taken. */
-    private Plan withCode(Series.FileChange change, Series.Hunk hunk, Map<Integer, Probe> lines) {
-        if (lines.values().stream().allMatch(Probe.OPTIMISED::equals)) {
-            List<Probe> conditions = lines.keySet().stream()
-                    .map(line -> probes.folded(tree.file(change.path()), line))
-                    .toList();
-            if (conditions.stream().allMatch(Probe::built)) {
-                SourceFile file = tree.file(change.path());
-                lines.keySet()
-                        .removeIf(line -> file.on(line, line)
-                                .allMatch(i -> file.units().get(i).is(Unit.Kind.LABEL)));
-                return new Plan(change, hunk, lines, Probe.any(conditions.stream()));
+    /** Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes. */
+    private static boolean onlyAccompanies(
+            SourceFile before, SourceFile after, Series.Hunk hunk, List<Series.Hunk> all) {
+        Predicate<Series.Hunk> structural = one ->
+                before.structural(one.oldFirst(), one.oldLast()) && after.structural(one.newFirst(), one.newLast());
+        Optional<SourceFunction> function = after.functionAt(hunk.newFirst());
+        return function.isPresent()
+                && structural.test(hunk)
+                && all.stream()
+                        .filter(other -> function.get().first() <= other.newFirst()
+                                && other.newFirst() <= function.get().last())
+                        .anyMatch(structural.negate());
+    }
+
+    private void addDeletion(Series.FileChange change, Series.Hunk hunk, Probe around, boolean folded) {
+        Site site = new Site(Math.max(1, hunk.newStart()), around, folded);
+        plans.add(new Plan(change, hunk, around.equals(Probe.NO_CODE) ? List.of() : List.of(site), true));
+    }
+
+    /** Braces, labels and the further lines of a table would pad the count, so they count only if nothing else does. */
+    private List<Site> sites(SourceFile file, Series.Hunk hunk, boolean built) {
+        List<Site> code = new ArrayList<>();
+        List<Site> structure = new ArrayList<>();
+        Set<List<Object>> definitions = new HashSet<>();
+        for (int line : file.tokens().stream()
+                .mapToInt(Token::line)
+                .filter(line -> hunk.newFirst() <= line && line <= hunk.newLast())
+                .distinct()
+                .toArray()) {
+            List<Unit> units = file.on(line, line).mapToObj(file.units()::get).toList();
+            Probe probe = built ? probes.line(file, line) : Probe.FILE;
+            boolean repeated = units.size() == 1
+                    && units.get(0).is(Unit.Kind.DEFINITION)
+                    && !definitions.add(List.of(units.get(0).first(), probe.missing()));
+            boolean foldedLabel = probe.equals(Probe.OPTIMISED)
+                    && units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))
+                    && probes.folded(file, line).built();
+            if (!probe.equals(Probe.NO_CODE) && !repeated && !foldedLabel) {
+                (units.stream().allMatch(Unit::structural) ? structure : code).add(site(file, line, probe));
             }
         }
-        return new Plan(change, hunk, lines, Probe.NO_CODE);
+        return code.isEmpty() ? structure : code;
+    }
+
+    private Site site(SourceFile file, int line, Probe probe) {
+        Probe condition = probe.equals(Probe.OPTIMISED) ? probes.folded(file, line) : Probe.NO_CODE;
+        return condition.built() ? new Site(line, condition, true) : new Site(line, probe, false);
     }
 
     private static Map<String, String> renames(SourceFile before, SourceFile after) {
@@ -178,13 +333,17 @@ public final class PatchCoverage {
             return;
         }
         changesCode = true;
-        Map<Integer, Probe> lines = new TreeMap<>();
+        List<Site> sites = new ArrayList<>();
         for (int i = 0; i < now.size() && path.matches("(.*/)?(Makefile|Kbuild)"); i++) {
-            lines.put(hunk.newFirst() + i, makefile(path.replaceFirst("[^/]*$", ""), now.get(i), squeeze(was)));
+            Probe probe = makefile(path.replaceFirst("[^/]*$", ""), now.get(i), squeeze(was));
+            sites.add(new Site(hunk.newFirst() + i, probe, false));
         }
-        lines.values().removeIf(Probe.NO_CODE::equals);
-        boolean unbuilt = path.matches(".*\\.(rs|dts[io]?)") && !change.after().isEmpty();
-        plans.add(new Plan(change, hunk, lines, unbuilt ? Probe.FILE : Probe.NO_CODE));
+        sites.removeIf(site -> site.probe.equals(Probe.NO_CODE));
+        if (path.matches(".*\\.(rs|dts[io]?)") && !change.after().isEmpty()) {
+            addDeletion(change, hunk, Probe.FILE, false);
+        } else {
+            plans.add(new Plan(change, hunk, sites, false));
+        }
     }
 
     /** A line counts by the objects that it adds, else by those that it names; flags count by the directory. */

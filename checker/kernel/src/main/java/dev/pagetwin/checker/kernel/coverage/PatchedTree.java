@@ -22,11 +22,14 @@ final class PatchedTree {
     private final Set<String> options;
     private final Map<String, String> texts = new HashMap<>();
     private final Map<String, SourceFile> parsed = new HashMap<>();
+    private final Map<String, String> textsBefore = new HashMap<>();
+    private final Map<String, SourceFile> parsedBefore = new HashMap<>();
 
     PatchedTree(Path root, Series series, Build build) {
         this.root = root;
         series.patched().files().forEach((path, entry) -> texts.put(path, entry.text()));
         series.changes().forEach(change -> texts.put(change.path(), change.after()));
+        series.changes().forEach(change -> textsBefore.put(change.path(), change.before()));
         Set<String> changed =
                 series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet());
         inputs = build.inputs().stream()
@@ -61,7 +64,16 @@ final class PatchedTree {
                 .toList();
     }
 
-    private String text(String path) {
+    /** A changed file as it is without the series. */
+    SourceFile before(String path) {
+        return parsedBefore.computeIfAbsent(path, any -> SourceFile.of(path, textsBefore.getOrDefault(path, "")));
+    }
+
+    String textIfPresent(String path) {
+        return texts.containsKey(path) || Files.isRegularFile(root.resolve(path)) ? text(path) : "";
+    }
+
+    String text(String path) {
         return texts.computeIfAbsent(path, any -> read(root.resolve(path)));
     }
 

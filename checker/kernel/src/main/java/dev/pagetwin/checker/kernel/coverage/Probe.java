@@ -14,6 +14,8 @@ record Probe(Set<Integer> instructions, String missing) {
     static final Probe NO_CODE = new Probe(Set.of(), "");
     static final Probe FILE = new Probe(Set.of(), "file");
     static final Probe IFDEF = new Probe(Set.of(), "#ifdef");
+    static final Probe ELSE = new Probe(Set.of(), "inactive #else");
+    static final Probe ARCHITECTURE = new Probe(Set.of(), "other architecture");
     static final Probe OPTIMISED = new Probe(Set.of(), "optimised away or merged");
     static final Probe AMBIGUOUS = new Probe(Set.of(), "cannot evaluate its #if");
 
@@ -31,10 +33,7 @@ record Probe(Set<Integer> instructions, String missing) {
         return !instructions.isEmpty();
     }
 
-    HunkCoverage.Status status(BitSet ran) {
-        if (built()) {
-            return instructions.stream().anyMatch(ran::get) ? HunkCoverage.Status.RAN : HunkCoverage.Status.NEVER_RAN;
-        }
-        return missing.isEmpty() ? HunkCoverage.Status.NO_CODE : HunkCoverage.Status.NOT_BUILT;
+    boolean ran(BitSet ran) {
+        return instructions.stream().anyMatch(ran::get);
     }
 }

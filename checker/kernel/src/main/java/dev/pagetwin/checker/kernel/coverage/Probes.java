@@ -28,14 +28,15 @@ final class Probes {
 
     Probe line(SourceFile file, int line) {
         List<Integer> units = file.on(line, line)
-                .filter(i -> !file.units().get(i).is(Kind.OPEN, Kind.CLOSE))
+                .filter(i -> !file.units().get(i).is(Kind.OPEN, Kind.CLOSE)
+                        && !file.units().get(i).doesNothing())
                 .boxed()
                 .toList();
         // An #ifdef may cover only a part of a statement or an initialiser.
         if (conditionals(file).excludes(line)
                 && units.stream()
                         .anyMatch(i -> file.units().get(i).is(Kind.STATEMENT, Kind.CONTROL, Kind.DEFINITION))) {
-            return Probe.IFDEF;
+            return conditionals(file).absence(line);
         }
         return Probe.any(units.stream().map(i -> unit(file, i)));
     }
@@ -54,7 +55,7 @@ final class Probes {
             return Probe.NO_CODE;
         }
         if (conditionals(file).excludes(unit.first())) {
-            return Probe.IFDEF;
+            return conditionals(file).absence(unit.first());
         }
         if (unit.is(Kind.DEFINITION)) {
             return ambiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
@@ -108,7 +109,7 @@ final class Probes {
     /** The code into which the compiler folded the label, jump or plain assignment on this line, if there is any. */
     Probe folded(SourceFile file, int line) {
         List<Unit> units = file.units();
-        int index = file.on(line, line).findFirst().orElseThrow();
+        int index = file.on(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
         Unit own = units.get(index);
         if (own.is(Kind.LABEL) && !own.words().get(0).matches("case|default")) {
             return gap(file, line);
@@ -139,7 +140,7 @@ final class Probes {
     /** The code around the place just before a line. */
     Probe gap(SourceFile file, int line) {
         if (conditionals(file).excludes(line)) {
-            return Probe.IFDEF;
+            return conditionals(file).absence(line);
         }
         for (int i : file.on(line, Integer.MAX_VALUE).toArray()) {
             Unit unit = file.units().get(i);
@@ -147,13 +148,29 @@ final class Probes {
                 return unit(file, i);
             }
             if (unit.depth() > 0) {
-                return neighbour(file, i, line, true);
+                return neighbour(file, emptiedBranch(file.units(), i), line, true);
             }
             if (unit.is(Kind.SIGNATURE)) {
                 break;
             }
         }
         return Probe.NO_CODE;
+    }
+
+    /** A branch with nothing left in it is compiled away, so the whole of it is the deletion. Else the same index. */
+    private static int emptiedBranch(List<Unit> units, int index) {
+        int depth = units.get(index).depth();
+        Predicate<Unit> empty = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
+        int head = index;
+        while (head > 0 && units.get(head).depth() == depth && empty.test(units.get(head))) {
+            head--;
+        }
+        boolean emptied = head < index
+                && units.get(head).is(Kind.CONTROL)
+                && units.subList(index, units.size()).stream()
+                        .takeWhile(unit -> unit.depth() >= depth)
+                        .allMatch(empty);
+        return emptied ? head : index;
     }
 
     /** The nearest code of the same block with no label in between. A block never counts by the code outside it. */
@@ -190,7 +207,9 @@ final class Probes {
     }
 
     private Probe witness(SourceFile file, Unit unit, int line) {
-        return unit.is(Kind.STATEMENT, Kind.CONTROL) && conditionals(file).builtWith(line, unit.first())
+        return unit.is(Kind.STATEMENT, Kind.CONTROL)
+                        && !unit.doesNothing()
+                        && conditionals(file).builtWith(line, unit.first())
                 ? rows(file.path(), unit.first(), unit.last())
                 : Probe.NO_CODE;
     }
@@ -218,8 +237,8 @@ final class Probes {
             }
         }
         nesting--;
-        if (definition.words().contains("define") && definition.words().indexOf("(") == 3) {
-            // Unlike an unused constant, an unused macro with parameters is untested code.
+        if (definition.words().contains("define") && definition.words().indexOf("(") == 3 && !name.equals("pr_fmt")) {
+            // Unlike an unused constant, an unused macro with parameters is untested code. Only printk uses pr_fmt.
             found.add(Probe.OPTIMISED);
         }
         Probe probe = Probe.any(found.stream());
@@ -245,7 +264,7 @@ final class Probes {
         return new Probe(table.instructions(path, first, last), "");
     }
 
-    private Conditionals conditionals(SourceFile file) {
+    Conditionals conditionals(SourceFile file) {
         return conditionals.computeIfAbsent(file.path(), any -> Conditionals.of(file, table, tree.options()));
     }
 }

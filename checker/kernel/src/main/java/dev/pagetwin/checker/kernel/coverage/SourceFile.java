@@ -1,21 +1,56 @@
 package dev.pagetwin.checker.kernel.coverage;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** A parsed C or assembly file. */
-record SourceFile(String path, List<Token> tokens, List<Unit> units) {
+record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
     private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
 
     static SourceFile of(String path, String text) {
         boolean assembly = path.endsWith(".S") || ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
         List<Token> tokens = Token.scan(text, assembly);
-        return new SourceFile(path, tokens, UnitParser.parse(tokens, assembly));
+        List<Unit> units = UnitParser.parse(tokens, assembly);
+        return new SourceFile(path, tokens, units, functions(path, units));
+    }
+
+    private static List<SourceFunction> functions(String path, List<Unit> units) {
+        List<SourceFunction> functions = new ArrayList<>();
+        int start = -1;
+        for (int i = 0; i < units.size(); i++) {
+            Unit unit = units.get(i);
+            String word = unit.words().get(0);
+            if (unit.is(Unit.Kind.SIGNATURE) || word.startsWith("SYM_FUNC_START")) {
+                start = i;
+            } else if (start >= 0 && (unit.is(Unit.Kind.CLOSE) && unit.depth() == 1 || word.equals("SYM_FUNC_END"))) {
+                functions.add(new SourceFunction(path, name(units.get(start)), units.subList(start, i + 1)));
+                start = -1;
+            }
+        }
+        return functions;
+    }
+
+    /** Assembly functions and system calls have their name in a macro's argument. */
+    private static String name(Unit signature) {
+        List<String> words = signature.words();
+        String argument = words.get(Math.min(words.indexOf("(") + 1, words.size() - 1));
+        if (signature.name().contains("SYSCALL_DEFINE")) {
+            return "sys_" + argument;
+        }
+        return signature.is(Unit.Kind.SIGNATURE) ? signature.name() : argument;
+    }
+
+    Optional<SourceFunction> functionAt(int line) {
+        return functions.stream()
+                .filter(function -> function.first() <= line && line <= function.last())
+                .findFirst();
     }
 
     static boolean isSource(String path) {
@@ -37,6 +72,10 @@ record SourceFile(String path, List<Token> tokens, List<Unit> units) {
     /** The indexes of the units on these lines. */
     IntStream on(int first, int last) {
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
+    }
+
+    boolean structural(int first, int last) {
+        return on(first, last).allMatch(i -> units.get(i).structural());
     }
 
     /** The function around a unit, from its signature to its closing brace; empty outside functions. */

@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.kernel.coverage;
 
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A statement, declaration or directive, with all its lines.
@@ -9,6 +13,8 @@ import java.util.List;
  * @param depth the number of blocks around it, counting those without braces; a brace is inside its block
  */
 record Unit(Kind kind, String name, int first, int last, int depth, List<String> words) {
+    private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
+
     enum Kind {
         SIGNATURE,
         STATEMENT,
@@ -41,6 +47,32 @@ record Unit(Kind kind, String name, int first, int last, int depth, List<String>
 
     boolean jumps() {
         return words.get(0).matches("return|goto|break|continue");
+    }
+
+    Set<String> names() {
+        return names(words);
+    }
+
+    /** The names among some words. That of a member begins with a dot, so that it differs from a variable's. */
+    static Set<String> names(List<String> words) {
+        return IntStream.range(0, words.size())
+                .filter(i -> Token.isName(words.get(i)))
+                .mapToObj(i -> (i > 0 && words.get(i - 1).matches("\\.|->") ? "." : "") + words.get(i))
+                .collect(Collectors.toSet());
+    }
+
+    /** A placeholder for a deleted statement, such as {@code (void)0;}. */
+    boolean doesNothing() {
+        return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
+    }
+
+    /** Whether it only gives structure to the code around it: a brace, a label, or a variable without a value. */
+    boolean structural() {
+        return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
+                || is(Kind.CONTROL) && words.size() == 1
+                || is(Kind.STATEMENT)
+                        && !jumps()
+                        && VARIABLE.matcher(String.join(" ", words)).matches();
     }
 
     boolean is(Kind... kinds) {

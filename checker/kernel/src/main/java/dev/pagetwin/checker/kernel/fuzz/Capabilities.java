@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumMap;
@@ -32,8 +33,6 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
 
     private static final int MAX_BOOTS = 4;
     private static final int MAX_HUGE_PAGE = 2 << 20;
-    private static final Map<Long, String> ERRNOS = Map.of(
-            1L, "EPERM", 2L, "ENOENT", 9L, "EBADF", 12L, "ENOMEM", 22L, "EINVAL", 38L, "ENOSYS", 95L, "EOPNOTSUPP");
 
     /** Tries every feature. That enables zswap, which the kernel remembers until its next boot. */
     public static Capabilities probe(Runner runner) {
@@ -75,8 +74,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
             Trace.Completion completion = trace.completion(i);
             String name = (i == 0 ? setup : probe.calls().get(i - 1)).type().text();
             if (completion != null && completion.seen().result() < 0) {
-                long errno = -completion.seen().result();
-                return name + " returns " + ERRNOS.getOrDefault(errno, "errno " + errno);
+                return name + " returns " + Errno.text(completion.seen().result());
             }
             if (completion != null
                     && completion.seen().pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {

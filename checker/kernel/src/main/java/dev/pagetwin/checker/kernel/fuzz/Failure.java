@@ -85,6 +85,10 @@ public record Failure(
         return new Failure(source, title, call, message, crash.text() + "\n" + crash.detail, mismatch);
     }
 
+    public Failure withDetail(String text) {
+        return new Failure(source, title, call, message, text, mismatch);
+    }
+
     /** One line. */
     public String text() {
         return title + (call > 0 ? " at call " + call : "") + ": " + message;

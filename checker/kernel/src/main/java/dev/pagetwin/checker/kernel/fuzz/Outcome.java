@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.fuzz;
 
+import dev.pagetwin.checker.kernel.vm.Signals;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -124,7 +125,7 @@ public record Outcome(
                 && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
             return new Outcome(program, trace, judged, null, "the OOM killer ended a process");
         }
-        String message = "a process ended with wait status 0x" + Long.toHexString(trace.waitStatus());
+        String message = "a process " + Signals.ending(trace.waitStatus());
         return new Outcome(
                 program,
                 trace,

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
 import dev.pagetwin.spec.syscall.Violation;
@@ -60,7 +61,8 @@ public final class KernelCexText {
         Check.Seen field = Check.field(mismatch);
         return field == Check.Seen.DATA && value == Content.TORN
                 ? "mixed bytes"
-                : Output.lower(field) + " " + Check.name(field, value, "");
+                : Output.lower(field) + " "
+                        + (field == Check.Seen.RESULT ? Errno.text(value) : Check.name(field, value, ""));
     }
 
     private static List<String> race(Step step, int number, Failure failure) {

@@ -145,7 +145,7 @@ public final class Guest implements AutoCloseable {
         }
         if (code != 0 || !text.contains("Kernel panic")) {
             String how = code > KILLED_BY_SIGNAL
-                    ? "was killed by signal " + (code - KILLED_BY_SIGNAL)
+                    ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
                     : "ended with exit code " + code;
             throw new GuestException("QEMU " + how + text.strip().lines().reduce("", (earlier, line) -> ": " + line));
         }

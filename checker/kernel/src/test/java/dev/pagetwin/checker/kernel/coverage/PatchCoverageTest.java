@@ -1,24 +1,14 @@
 package dev.pagetwin.checker.kernel.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.pagetwin.checker.host.Sandbox;
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.kernel.build.Build;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.kernel.patch.Series;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,8 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses the line table of a real compiler. The lines marked "hot" are taken to have run. */
 class PatchCoverageTest {
-    private static final String CROSS = "aarch64-linux-gnu-";
-    private static final Toolchain TOOLS = new Toolchain(CROSS, Sandbox.NONE);
     private static final Map<String, String> FILES = Map.of(
             "a.h",
             """
@@ -103,6 +91,19 @@ class PatchCoverageTest {
                     *q = 62;
             end:
             }
+            void placeholders(volatile int *p)
+            { // hot
+                out(71, 0); // hot
+                (void)0;
+                if (p)
+                    (void)1;
+                out(72, 0); // hot
+                if (*p) { // hot
+                    (void)2;
+                    out(73, 0);
+                    out(74, 0);
+                }
+            }
             """,
             "b.S",
             """
@@ -119,39 +120,14 @@ class PatchCoverageTest {
             "obj-y += a.o off.o\n",
             "Kconfig",
             "config A\n\tbool\n\thelp\n\t  Prose.\n");
-    private static final BitSet RAN = new BitSet();
 
-    @TempDir
-    static Path tree;
-
-    private static Build build;
+    private static ToyKernel kernel;
+    private static BitSet ran;
 
     @BeforeAll
-    static void compile() throws IOException {
-        assumeTrue(Subprocess.onPath(CROSS + "gcc") != null, "needs the arm64 cross compiler");
-        for (var file : FILES.entrySet()) {
-            Files.writeString(tree.resolve(file.getKey()), file.getValue());
-        }
-        build = new Build(tree, tree.toString(), Set.of("a.c", "a.h", "b.S"), List.of(), 2);
-        Files.writeString(build.config(), "CONFIG_A=y\n");
-        var result = new Subprocess(
-                        CROSS + "gcc",
-                        "-O2",
-                        "-g1",
-                        "-gstatement-frontiers",
-                        "-nostdlib",
-                        "-static",
-                        "-Wl,-Ttext=0xffffffc080010000",
-                        "-o",
-                        build.vmlinux().toString(),
-                        tree + "/a.c",
-                        tree + "/b.S")
-                .run(tree, Duration.ofMinutes(1));
-        assertThat(result.code()).as(result.err()).isZero();
-        LineTable table = LineTable.of(build, TOOLS, FILES.keySet());
-        FILES.forEach((path, text) -> IntStream.rangeClosed(1, text.split("\n").length)
-                .filter(line -> text.split("\n")[line - 1].endsWith("hot"))
-                .forEach(line -> table.instructions(path, line, line).forEach(RAN::set)));
+    static void compile(@TempDir Path tree) throws IOException {
+        kernel = ToyKernel.compile(tree, FILES, "a.c", "a.h", "b.S");
+        ran = kernel.ran("hot");
     }
 
     /** The series that put {@code now} in place of {@code was}; a tilde inserts a deleted line before it instead. */
@@ -167,7 +143,7 @@ class PatchCoverageTest {
             }
         }
         var change = new Series.FileChange(path, String.join("\n", lines), FILES.get(path), hunks);
-        return PatchCoverage.of(tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, TOOLS);
+        return kernel.coverage(List.of(change));
     }
 
     @ParameterizedTest
@@ -189,7 +165,7 @@ class PatchCoverageTest {
             a.c | int x | long x | 1 of 1 line ran
             a.c | int local | long local | 1 of 1 line ran
             a.c | rare | seldom | no executable code
-            a.c | '    }' | ~gone(); | surrounding code never ran
+            a.c | 24 | ~gone(); | surrounding code never ran
             a.c | 27 | ~gone(); | surrounding code ran
             a.c | endif | ~gone(); | not built (#ifdef)
             a.c | entry | ~void gone(void) { out(0, 0); } | no executable code
@@ -200,6 +176,9 @@ class PatchCoverageTest {
             a.c | 54 | 0 | folded: cannot tell whether it ran
             a.c | 62 | 0 | folded: cannot tell whether it ran
             a.c | end: | '' | surrounding code ran
+            a.c | (void)0 | out(0, 0) | surrounding code ran
+            a.c | (void)1 | out(0, 0) | surrounding code ran
+            a.c | (void)2 | out(0, 0) | surrounding code never ran
             b.S | 31 | 0 | 1 of 1 line ran
             b.S | 32 | 0 | never ran
             b.S | other | ~nop | surrounding code ran
@@ -210,7 +189,7 @@ class PatchCoverageTest {
             """)
     void classifies(String path, String now, String was, String expected) {
         PatchCoverage coverage = coverage(path, now, was);
-        assertThat(coverage.measure(RAN).hunks()).extracting(HunkCoverage::text).containsOnly(expected);
+        assertThat(coverage.measure(ran).hunks()).extracting(HunkCoverage::text).containsOnly(expected);
         assertThat(coverage.changesCode()).isTrue();
     }
 
@@ -219,43 +198,23 @@ class PatchCoverageTest {
     void commentsAndSpacesAreNoCode(String path, String now, String was) {
         PatchCoverage coverage = coverage(path, now, was);
         assertThat(coverage.changesCode()).isFalse();
-        assertThat(coverage.measure(new BitSet()).untested()).isEmpty();
-    }
-
-    @Test
-    void aFoldedJumpIsNeitherRunNorUnbuilt() {
-        HunkCoverage alone =
-                coverage("a.c", "goto done", "return 0").measure(RAN).untested().get(0);
-        int condition = alone.line() - 1;
-        var change = new Series.FileChange(
-                "a.c",
-                alone.file().before(),
-                alone.file().after(),
-                List.of(new Series.Hunk(condition, 2, condition, 2)));
-        CoverageReport both = PatchCoverage.of(
-                        tree, new Series("test", Overlay.NONE, List.of(), List.of(change)), build, TOOLS)
-                .measure(RAN);
-        assertThat(both.untested()).isEmpty();
-        assertThat(both.hunks().get(0).lines().values())
-                .containsExactly(HunkCoverage.Status.RAN, HunkCoverage.Status.FOLDED);
+        assertThat(coverage.measure(new BitSet()).lines()).isEmpty();
     }
 
     @Test
     void aHunkWithoutInstructionsIsAimedAtThroughItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
         assertThat(coverage.marks().cardinality()).isPositive();
-        assertThat(coverage.measure(coverage.marks()).untested()).hasSize(1);
+        assertThat(coverage.measure(coverage.marks()).nothingBuilt()).isTrue();
         assertThat(coverage("off.c", "41", "0").marks().cardinality()).isZero();
     }
 
     @Test
     void renders() {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
-        CoverageReport report = coverage.measure(RAN);
-        assertThat(report.terminal(2)).containsExactly("  b.S:6  never ran", "  b.S:3  1 of 1 line ran");
-        assertThat(report.terminal(1)).containsExactly("  and 2 more hunks, 1 of them untested");
+        CoverageReport report = coverage.measure(ran);
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
-        assertThat(report.json().get("untestedHunks").getAsInt()).isEqualTo(1);
-        assertThat(coverage.measure(coverage.marks()).ranLines()).containsExactly("b.S:3,6");
+        assertThat(report.json().get("linesRan").getAsInt()).isEqualTo(1);
+        assertThat(coverage.measure(coverage.marks()).functionsThatRan()).isEqualTo("b.S:3,6");
     }
 }

@@ -93,7 +93,11 @@ class ToolsTest {
                 .hasMessageStartingWith("no sandbox can be made")
                 .hasMessageEndingWith("--no-sandbox");
         assertThat(said).singleElement().asString().endsWith("does not confine writes");
-        assertThat(setup().withoutSandbox().prepare(List.of("6.12"), null).vm().sandbox().confines())
+        assertThat(setup().withoutSandbox()
+                        .prepare(List.of("6.12"), null)
+                        .vm()
+                        .sandbox()
+                        .confines())
                 .isFalse();
     }
 
@@ -129,7 +133,8 @@ class ToolsTest {
 
     @Test
     void aDamagedInitramfsIsMadeAgain() throws IOException {
-        Path initramfs = setup().withoutSandbox().prepare(List.of("6.12"), null).vm().initramfs();
+        Path initramfs =
+                setup().withoutSandbox().prepare(List.of("6.12"), null).vm().initramfs();
         byte[] whole = Files.readAllBytes(initramfs);
         Files.write(initramfs, Arrays.copyOf(whole, whole.length / 2));
         assertThat(setup().withoutSandbox().prepare(List.of("6.12"), null).vm().initramfs())
