@@ -61,7 +61,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
                 .count();
         return linesRan()
-                + (functions.isEmpty() ? "" : ", in " + ran + " of " + Phrases.count(functions.size(), "function"));
+                + (functions.isEmpty()
+                        ? ""
+                        : String.format(
+                                Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function")));
     }
 
     /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
