@@ -69,7 +69,7 @@ final class Knobs {
     private void read(String path) {
         SourceFile file = tree.file(path);
         files.add(file);
-        tree.before(path).words().forEach(word -> oldWords.addAll(List.of(word, "." + word)));
+        oldWords.addAll(Unit.names(tree.before(path).words()));
         for (Unit unit : file.units()) {
             if (unit.is(Unit.Kind.DEFINITION)) {
                 newNames.add(unit.name());

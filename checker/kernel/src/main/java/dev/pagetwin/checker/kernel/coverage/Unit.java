@@ -53,10 +53,11 @@ record Unit(Kind kind, String name, int first, int last, int depth, List<String>
         return names(words);
     }
 
-    /** The names among some words. That of a member begins with a dot, so that it differs from a variable's. */
+    /** The names among some words. Of {@code a->b} that is only {@code .b}, which differs from a variable's name. */
     static Set<String> names(List<String> words) {
         return IntStream.range(0, words.size())
                 .filter(i -> Token.isName(words.get(i)))
+                .filter(i -> i + 1 == words.size() || !words.get(i + 1).matches("\\.|->"))
                 .mapToObj(i -> (i > 0 && words.get(i - 1).matches("\\.|->") ? "." : "") + words.get(i))
                 .collect(Collectors.toSet());
     }

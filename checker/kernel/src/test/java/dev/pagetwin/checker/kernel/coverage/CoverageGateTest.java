@@ -312,10 +312,10 @@ class CoverageGateTest {
                 struct attribute limit_attr = __ATTR_RW(limit); // +}
                 void entry(int limit)
                 { // hot
-                    if (device.limit) // hot
+                    if (device.limit) // + hot
                         out(1); // +
                     out(2); // hot
-                    if (limit || device.count) // hot
+                    if (limit || device.count) // + hot
                         out(3); // +
                     out(4); // hot
                 }
