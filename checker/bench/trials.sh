@@ -228,6 +228,7 @@ CASES = {
     'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),
     'vma-leak': Case(1, 'leaked vm_area_struct', 'diff', [drop('mm/vma.c', '__split_vma', 'vm_area_free')]),
     'smart-scan': Case(0, 'lines? ran', 'diff', [edit('mm/ksm.c', 'should_skip_rmap_item', r'ksm_pages_skipped\+\+;', r'\g<0>\n\tcpu_relax();')]),
+    'kmem': Case(0, 'lines? ran', 'diff', [first('mm/memcontrol.c', '__memcg_kmem_charge_page', 'cpu_relax();')]),
     'global-reclaim': Case(0, 'lines? ran', 'diff', [GLOBAL_RECLAIM]),
     'knob-off': Case(3, '--set.*wipe_tags', 'diff', [KNOB]),
     'knob-set': Case(1, 'lost tags', 'diff', [KNOB], options=['--set', '/sys/kernel/mm/ksm/wipe_tags=1']),

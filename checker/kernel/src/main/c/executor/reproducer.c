@@ -55,11 +55,20 @@ static void check_taint(void)
 	}
 }
 
+/* Only results are negative. */
+static const char *value_text(char text[TEXT_SIZE], long value)
+{
+	if (value < 0 && -value <= ARRAY_SIZE(errno_names))
+		return errno_names[-value - 1];
+	format(text, "%d", (int)value);
+	return text;
+}
+
 static void apply(const struct check *check, int page, int granule, long value)
 {
 	static const char *const fields[] = { "data", "tag", "fault", "result" };
 	const struct call *call = &program[check->call];
-	char place[TEXT_SIZE] = "";
+	char place[TEXT_SIZE] = "", found[TEXT_SIZE], expected[TEXT_SIZE];
 	int listed = 0;
 
 	for (int i = 0; i < check->count; i++)
@@ -70,9 +79,10 @@ static void apply(const struct check *check, int page, int granule, long value)
 	if (check->field != SEEN_RESULT)
 		format(place, ", page %d, granule %d", call->va + call->off + page, granule);
 	format(run->failure,
-	       check->rule == NONE_OF ? "call %d%s: %s %d, expected another"
-	                              : "call %d%s: %s %d, expected %d%s",
-	       check->call, place, fields[check->field], (int)value, (int)check->values[0],
+	       check->rule == NONE_OF ? "call %d%s: %s %s, expected another"
+	                              : "call %d%s: %s %s, expected %s%s",
+	       check->call, place, fields[check->field], value_text(found, value),
+	       value_text(expected, check->values[0]),
 	       check->count > 1 ? " or another value in checks[]" : "");
 }
 
@@ -96,6 +106,7 @@ static void judge_access(int index, const struct access *seen)
 
 static void judge_result(int index, struct result result)
 {
+	char error[TEXT_SIZE];
 	int type = program[index].type;
 	int must_succeed = type == CALL_SETUP ||
 	                   (type >= CALL_PIN && type < CALL_UFFD_COPY && !program[0].unchecked);
@@ -106,19 +117,22 @@ static void judge_result(int index, struct result result)
 			apply(check, 0, 0, result.value);
 	}
 	if (must_succeed && result.value < 0 && !*run->abandoned)
-		format(run->abandoned, index ? "error %d from call %d" : "error %d from the setup",
-		       (int)result.value, index);
+		format(run->abandoned, index ? "%s from call %d" : "%s from the setup",
+		       value_text(error, result.value), index);
 }
 
 static void exchange(struct message *message)
 {
+	char error[TEXT_SIZE];
+	int signal = message->result.value & 0x7f;
+
 	switch (message->type) {
 	case MESSAGE_FETCH_SETTING:
 		message->setting = user_settings[message->index];
 		break;
 	case MESSAGE_REFUSED_SETTING:
 		/* A kernel without the patch may lack the file, and must still run the test. */
-		print(1, "# error %d from writing ", (int)message->result.value);
+		print(1, "# %s from writing ", value_text(error, message->result.value));
 		print(1, "%s", user_settings[message->index].path);
 		print(1, "\n");
 		break;
@@ -142,7 +156,8 @@ static void exchange(struct message *message)
 		break;
 	case MESSAGE_DIED:
 		format(test.process_dies ? run->failure : run->abandoned,
-		       "a process ended with wait status 0x%x", message->result.value);
+		       signal ? "a process was killed by signal %d" : "a process exited with %d",
+		       signal ?: (int)message->result.value >> 8);
 		break;
 	case MESSAGE_STALL:
 		/* The process may be unkillable, so the verdict cannot wait for its end. */
@@ -161,11 +176,14 @@ static void execute(int scribbling)
 
 static void run_once(void)
 {
+	char error[TEXT_SIZE];
+
 	execute(0);
 	runs++;
 	for (int i = 1; runs == 1 && i < ARRAY_SIZE(program); i++) {
 		if (run->results[i].value < 0)
-			print(1, "# call %d returned %d\n", i, (int)run->results[i].value);
+			print(1, "# call %d returned %s\n", i,
+			      value_text(error, run->results[i].value));
 	}
 	if (*run->failure) {
 		print(1, "# %s\n", run->failure);

@@ -108,6 +108,8 @@ public enum Arg {
     IO_ERRORS,
     /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
     CPUS(1, 2),
+    /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
+    KMEM,
     /**
      * The program may make calls and races that the specification does not define. What it reads is not judged, but
      * the kernel must not crash, stall or leak.

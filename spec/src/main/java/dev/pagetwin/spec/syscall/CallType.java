@@ -63,6 +63,7 @@ public enum CallType {
             SLOW_IO,
             IO_ERRORS,
             Arg.CPUS,
+            Arg.KMEM,
             Arg.UNCHECKED,
             Arg.HANDLER,
             Arg.POOL),

@@ -26,6 +26,11 @@ public final class Errno {
 
     private Errno() {}
 
+    /** The names of the numbers from 1 on, as far as they have no gap. */
+    public static List<String> common() {
+        return FIRST;
+    }
+
     /** The result of a system call: {@code ENOMEM} for -12, and the number for one that is no known error. */
     public static String text(long result) {
         return result < 0 && result >= -FIRST.size()

@@ -115,6 +115,14 @@ class KernelFaultsTest {
     }
 
     @Test
+    void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
+        Ran.of((Object[]) arguments("none", "--steps=200"));
+        assertThat(Files.readAllLines(cache.resolve("arguments")))
+                .anyMatch(boot -> boot.contains("nokmem"))
+                .anyMatch(boot -> !boot.contains("nokmem"));
+    }
+
+    @Test
     void aNewerQemuGetsOneCpuOfAFixedModel() throws IOException {
         Finding race = new Finding(
                 Program.parse("setup cpus=2; mmap"),

@@ -71,10 +71,12 @@ public final class KernelBuilder {
 
     /** The tree is read once for each series. */
     private SeriesBuilds builds(Series series) throws IOException {
-        if (last == null || !last.series().equals(series)) {
-            last = new SeriesBuilds(tree, series, config, cache, tools, progress);
+        SeriesBuilds builds = last;
+        if (builds == null || !builds.series().equals(series)) {
+            builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
         }
-        return last;
+        last = builds;
+        return builds;
     }
 
     @FunctionalInterface

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.build;
 
 import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.build.Jobs.Job;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.patch.Overlay;
 import dev.pagetwin.checker.kernel.patch.Series;
@@ -31,68 +32,49 @@ final class SeriesBuilds {
     /** Files that the base's build is taken not to run. */
     private static final Pattern PASSIVE = Pattern.compile("(?!scripts/|(.*/)?tools/).*\\.[chS]");
 
-    /** Files that a series' build cannot run, since no host program is made from them. */
-    private static final Pattern ONLY_COMPILED = Pattern.compile("(arch/arm64/)?mm/.*\\.c");
-
-    private final Path tree;
-    private final ConfigRequest config;
     private final BuildCache cache;
     private final Toolchain tools;
     private final BuildProgress progress;
     private final Series series;
-    private final String release;
     private final Workspace workspace;
-    private final Set<String> paths = new TreeSet<>();
-    private final String toolVersions;
-    private final Snapshot disk;
+    private final Jobs jobs;
     private final Job base;
     private final String lineage;
-
-    /**
-     * One version to build.
-     *
-     * @param strict the C files that it changes
-     * @param added the options that it adds
-     * @param key equal for versions that give the same kernel
-     */
-    private record Job(
-            Snapshot sources, ConfigRequest config, Set<String> strict, List<String> added, String name, String key) {}
 
     private record Configured(Make make, List<String> notes) {}
 
     SeriesBuilds(
             Path tree, Series series, ConfigRequest config, BuildCache cache, Toolchain tools, BuildProgress progress)
             throws IOException {
-        this.tree = tree;
-        this.config = config;
         this.cache = cache;
         this.tools = tools;
         this.progress = progress;
         this.series = series;
-        release = release(series.base());
+        String release = release(tree, series.base());
         workspace = new Workspace(cache.workspaces()
                 .resolve(release + "-" + Digest.of(config.user() + " " + config.debug(), Make.recipe())));
         if (!cache.root().toString().matches("[\\p{L}\\w/.+@~-]+")) {
             throw new BadInput(cache.root()
                     + ": found a space or special character, expected a path that kbuild accepts; use --cache");
         }
-        progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedWork());
+        progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedWork(config));
         progress.phase("reading the tree");
-        paths.addAll(series.base().files().keySet());
-        series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
-        toolVersions = tools.run(empty, "gcc", "--version").out()
+        // With the workspace's name in each key, its lock also guards the kernels' directories.
+        String builder = Directories.name(workspace.directory())
+                + tools.run(empty, "gcc", "--version").out()
                 + tools.run(empty, "ld", "--version").out();
-        disk = new Snapshot(tree, Overlay.NONE, cache.indexes().resolve(Digest.of(tree.toString())), progress);
-        base = job(series.base(), "");
-        lineage = lineage();
+        Snapshot disk = new Snapshot(tree, Overlay.NONE, cache.indexes().resolve(Digest.of(tree.toString())), progress);
+        jobs = new Jobs(tree, disk, release, series, config, builder);
+        base = jobs.of(series.base(), "");
+        lineage = jobs.lineage(base);
     }
 
     Series series() {
         return series;
     }
 
-    private String release(Overlay version) throws IOException {
+    private static String release(Path tree, Overlay version) throws IOException {
         Matcher matcher =
                 RELEASE.matcher(Snapshot.read(tree, version, "Makefile").text());
         if (!matcher.find()) {
@@ -106,67 +88,18 @@ final class SeriesBuilds {
     }
 
     /** A rough guess for the first estimate: two files for each option of a full config. */
-    private int expectedWork() {
+    private static int expectedWork(ConfigRequest config) {
         return Math.max(
                 BuildProgress.TYPICAL_WORK,
                 2 * Collections.frequency(config.user().values(), "y"));
     }
 
-    /** Names all that the build of any patch may run. Series that agree in it can share their objects. */
-    private String lineage() throws IOException {
-        Set<String> parts = new TreeSet<>(Set.of(base.key()));
-        for (Series.Patch patch : series.patches()) {
-            for (String path : changed(patch.after())) {
-                if (!ONLY_COMPILED.matcher(path).matches()) {
-                    parts.add(Digest.of(
-                            path, Snapshot.read(tree, patch.after(), path).toString()));
-                }
-            }
-        }
-        return Digest.of(parts.toString());
-    }
-
-    /** The files in which a version differs from the base. */
-    private Set<String> changed(Overlay version) throws IOException {
-        Set<String> changed = new TreeSet<>();
-        for (String path : paths) {
-            if (!Snapshot.read(tree, version, path).equals(Snapshot.read(tree, series.base(), path))) {
-                changed.add(path);
-            }
-        }
-        return changed;
-    }
-
-    private Job job(Overlay version, String lineage) throws IOException {
-        Set<String> strict = changed(version);
-        strict.removeIf(path -> !path.endsWith(".c"));
-        Kconfig kconfig = Kconfig.read(tree, version, paths);
-        List<String> added = kconfig.addedSince(Kconfig.read(tree, series.base(), paths)).stream()
-                .filter(kconfig::isSwitch)
-                .toList();
-        // The user's config may name options that only a later patch adds.
-        ConfigRequest request =
-                config.without(Kconfig.read(tree, series.patched(), paths).addedSince(kconfig));
-        Snapshot sources = disk.with(version);
-        // With the workspace's name in the key, its lock also guards the kernel's directory.
-        String key = Digest.of(
-                sources.digest(),
-                request.text(List.of()),
-                lineage,
-                Directories.name(workspace.directory()),
-                toolVersions);
-        String name = "Linux " + release + " from " + tree
-                + (lineage.isEmpty() ? "" : " with " + series.description()) + ", " + config.origin()
-                + (config.debug() ? ", debug" : "");
-        return new Job(sources, request, strict, added, name, key);
-    }
-
     private Job job(Overlay version) throws IOException {
-        return version.equals(series.base()) ? base : job(version, lineage);
+        return version.equals(series.base()) ? base : jobs.of(version, lineage);
     }
 
     private Path kernel(Job job) {
-        return cache.kernels().resolve(release + "-" + job.key());
+        return cache.kernels().resolve(jobs.release() + "-" + job.key());
     }
 
     /** Does the work under the workspace's lock, unless the job's kernel is cached by then. */
@@ -184,7 +117,7 @@ final class SeriesBuilds {
 
     void compileChanged() throws IOException {
         Job patched = job(series.patched());
-        Set<String> changed = changed(series.patched());
+        Set<String> changed = jobs.changed(series.patched());
         Set<String> sources = new TreeSet<>(changed);
         sources.removeIf(path -> !path.matches(".*\\.[cS]"));
         unlessCached(patched, locked -> {
@@ -252,7 +185,8 @@ final class SeriesBuilds {
         } else {
             workspace.useSeriesObjects(lineage, base.sources(), base.key(), progress);
         }
-        progress.expect(workspace.outdated(workspace.sync(job.sources(), job.strict(), progress), expectedWork()));
+        progress.expect(
+                workspace.outdated(workspace.sync(job.sources(), job.strict(), progress), expectedWork(job.config())));
         Make make = new Make(workspace, all, job.strict(), progress);
         return new Configured(
                 make,

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.coverage;
 
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.build.Build;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
@@ -41,7 +42,7 @@ public final class LineTable {
     public static LineTable of(Build build, Toolchain tools) {
         Path cache = build.directory().resolve("lines-1");
         try {
-            if (!Files.exists(cache)) {
+            if (!Checksums.intact(cache)) {
                 write(cache, LineDump.read(build, tools));
             }
             return read(cache);
@@ -66,6 +67,7 @@ public final class LineTable {
             }
         }
         Files.move(partial, cache, StandardCopyOption.ATOMIC_MOVE);
+        Checksums.record(cache);
     }
 
     private static LineTable read(Path cache) throws IOException {

@@ -34,6 +34,7 @@ final class Programs {
     private final Setups setups;
     private final Schedules schedules;
     private int cpus = 1;
+    private boolean kmem;
     private long cost;
     /** New programs earn the work that the corpus spends. */
     private long credit;
@@ -59,16 +60,17 @@ final class Programs {
         this.credit = !guide.corpus().equals(Corpus.EMPTY) ? 0 : guide.urgent() ? -WARM_UP_WITH_PATCH : -WARM_UP;
     }
 
-    /** Tests a few programs on this many CPUs. */
-    void next(int cpus, boolean guided) {
+    /** Tests a few programs on this many CPUs, with or without {@link Arg#KMEM}. */
+    void next(int cpus, boolean kmem, boolean guided) {
         this.cpus = cpus;
+        this.kmem = kmem;
         long before = cost;
         if (guided && credit > 0 && useCorpus()) {
             credit -= cost - before;
             return;
         }
         boolean races = cpus > 1 || dice.oneIn(6);
-        Call setup = setups.next().with(Arg.CPUS, cpus);
+        Call setup = adapted(setups.next());
         int length = Math.max(setup.get(Arg.ORDER), setup.get(Arg.HUGETLB)) >= 7 ? CALLS_ON_HUGE_PAGES : CALLS;
         Generator generator = new Generator(kernel, dice, new Program(setup, List.of()), races);
         if (guided) {
@@ -97,7 +99,12 @@ final class Programs {
     }
 
     private Program adapted(Program program) {
-        return new Program(program.setup().with(Arg.CPUS, cpus), program.calls());
+        return new Program(adapted(program.setup()), program.calls());
+    }
+
+    /** Page tables and stacks would use up a limit that is meant for the pages under test. */
+    private Call adapted(Call setup) {
+        return setup.with(Arg.CPUS, cpus).with(Arg.KMEM, kmem).with(Arg.LIMIT, kmem ? 0 : setup.get(Arg.LIMIT));
     }
 
     private Outcome test(Program program, boolean profile) {

@@ -36,6 +36,7 @@ public final class Runner implements AutoCloseable {
     /** The instructions of an average call. */
     private static final int CALL_INSTRUCTIONS = 40_000;
 
+    private final VmConfig plain;
     private VmConfig config;
     private final BitSet coverage = new BitSet();
     private final Set<String> reportedLeaks = new HashSet<>();
@@ -63,6 +64,7 @@ public final class Runner implements AutoCloseable {
 
     /** Boots when it is first used. */
     public Runner(VmConfig config) {
+        this.plain = config;
         this.config = config;
     }
 
@@ -116,11 +118,12 @@ public final class Runner implements AutoCloseable {
         return run(program, false);
     }
 
-    /** Boots again if the guest has another number of CPUs. */
-    void useCpus(int cpus) {
-        if (cpus != config.cpus()) {
+    /** Ends the guest if it was booted with other settings than this setup needs. */
+    void suit(Call setup) {
+        VmConfig needed = plain.forSetup(setup);
+        if (needed.cpus() != config.cpus() || !needed.parameters().equals(config.parameters())) {
             close();
-            config = config.withCpus(cpus);
+            config = needed;
         }
     }
 
@@ -129,7 +132,7 @@ public final class Runner implements AutoCloseable {
     }
 
     Outcome run(Program program, boolean profile) {
-        useCpus(program.setup().get(Arg.CPUS));
+        suit(program.setup());
         Guest running = guest();
         Trace trace = running.run(program, profile);
         settled = null;
@@ -166,7 +169,7 @@ public final class Runner implements AutoCloseable {
     }
 
     Outcome runCheckingLeaks(Program program, int repeats) {
-        useCpus(program.setup().get(Arg.CPUS));
+        suit(program.setup());
         // Leaked tags stop adding up once their swap slots are used again, so start with a fresh swap device.
         resetSwap(program.setup());
         Usage before = usage();

@@ -81,12 +81,15 @@ public final class Session implements Programs.Tester {
         }
     }
 
-    /** A second CPU slows the guest and hides its page tables, so only the last part has one. */
+    /**
+     * A second CPU slows the guest and hides its page tables, and objects that are charged to a cgroup move to slab
+     * caches that are not counted. So only the last part has these.
+     */
     private void search(Programs programs, Search.Task task, int maxCpus, boolean guided) {
-        for (int cpus = 1; cpus <= maxCpus; cpus++) {
-            long end = cpus < maxCpus ? task.calls() * 4 / 5 : task.calls();
+        for (boolean last : List.of(false, true)) {
+            long end = last ? task.calls() : task.calls() * 4 / 5;
             while (statistics.get(Statistics.SPENT) < end && !monitor.enough()) {
-                programs.next(cpus, guided);
+                programs.next(last ? maxCpus : 1, last, guided);
                 if (runner.cost() >= nextLeakCheck) {
                     checkLeaks();
                 }
@@ -102,7 +105,7 @@ public final class Session implements Programs.Tester {
 
     @Override
     public Outcome test(Program program, boolean profile) {
-        runner.useCpus(program.setup().get(Arg.CPUS));
+        runner.suit(program.setup());
         if (runner.guest() != measured) {
             resetGauges();
         }

@@ -129,7 +129,8 @@ final class Triage implements AutoCloseable {
         for (int history = 1; history <= HISTORIES; history++) {
             Call setup = Call.of(CallType.SETUP)
                     .with(Arg.SWAP, campaign.kernel().anySwapDevice())
-                    .with(Arg.CPUS, finding.program().setup().get(Arg.CPUS));
+                    .with(Arg.CPUS, finding.program().setup().get(Arg.CPUS))
+                    .with(Arg.KMEM, finding.program().setup().has(Arg.KMEM));
             for (Runner guest : List.of(patched, unpatched)) {
                 guest.close();
                 guest.run(new Program(setup, List.of(Call.of(CallType.FORK_IDLE).with(Arg.COUNT, history * history))));

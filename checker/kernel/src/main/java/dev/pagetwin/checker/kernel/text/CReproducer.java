@@ -19,6 +19,7 @@ import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 import java.nio.file.Path;
@@ -202,9 +203,10 @@ public final class CReproducer {
                         Path.of("Image"),
                         Path.of("init.cpio"),
                         NODE_MEGABYTES,
-                        program.setup().get(Arg.CPUS),
+                        1,
                         "",
                         new BitSet())
+                .forSetup(program.setup())
                 .command());
         int plugin = qemu.indexOf("-plugin");
         qemu.subList(plugin, plugin + 2).clear();
@@ -257,6 +259,11 @@ public final class CReproducer {
                 /* Runs between repeats, since stale contents do not show in clean memory. */
                 static const struct call scribble[] = {
                 %s};
+
+                /* From 1 on. */
+                static const char *const errno_names[] = {
+                \t%s
+                };
                 """.formatted(
                 name.substring(0, Math.min(name.length(), NAME_LENGTH)),
                 test.pageSize(),
@@ -268,7 +275,12 @@ public final class CReproducer {
                 rows(test.program()),
                 test.checks().stream().map(Check::row).collect(Collectors.joining()),
                 test.gauges(),
-                rows(Replayer.scribble(test.program().setup(), test.program().uses(Arg.MTE))));
+                rows(Replayer.scribble(test.program().setup(), test.program().uses(Arg.MTE))),
+                String.join(
+                        "\n\t",
+                        wrap(Errno.common().stream()
+                                .map(error -> '"' + error + '"')
+                                .collect(Collectors.joining(", ")))));
     }
 
     private static String rows(Program program) {

@@ -1,6 +1,8 @@
 package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.checker.host.Sandbox;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -46,6 +48,8 @@ public record VmConfig(
     private static final int DEVICE_MEGABYTES = 4;
 
     private static final int RAM_BASE_MEGABYTES = 1024;
+
+    private static final String CGROUP_MEMORY = "cgroup.memory=";
 
     /** The README lists what these hide. */
     private static final String COMMAND_LINE =
@@ -99,9 +103,21 @@ public record VmConfig(
                 sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
-    public VmConfig withCpus(int cpus) {
+    /** This guest with those settings of a program that are decided at boot. */
+    public VmConfig forSetup(Call setup) {
+        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " : "") + parameters;
         return new VmConfig(
-                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+                sandbox,
+                qemu,
+                qemuVersion,
+                plugin,
+                image,
+                initramfs,
+                megabytes,
+                setup.get(Arg.CPUS),
+                all,
+                marks,
+                settings);
     }
 
     /** {@link #command} in the sandbox. */
@@ -127,7 +143,7 @@ public record VmConfig(
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
         String slabs = unlessGiven("slub_debug=", "ZP," + String.join(",", COUNTED_SLABS));
         command.addAll(List.of(
-                "-append", COMMAND_LINE + unlessGiven("cgroup.memory=", "nokmem") + slabs + memory + " " + parameters));
+                "-append", COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " " + parameters));
         return command;
     }
 
