@@ -24,6 +24,7 @@ enum {
 	NR_vmsplice = 75,
 	NR_splice = 76,
 	NR_fsync = 82,
+	NR_personality = 92,
 	NR_exit_group = 94,
 	NR_futex = 98,
 	NR_timer_create = 107,
@@ -45,6 +46,7 @@ enum {
 	NR_gettid = 178,
 	NR_munmap = 215,
 	NR_mremap = 216,
+	NR_execve = 221,
 	NR_mmap = 222,
 	NR_fadvise = 223,
 	NR_swapon = 224,
@@ -163,6 +165,9 @@ enum {
 	MLOCK_ONFAULT = 1,
 	MCL_CURRENT = 1,
 	MCL_ONFAULT = 4
+};
+enum {
+	ADDR_NO_RANDOMIZE = 0x40000
 };
 enum {
 	MREMAP_MAYMOVE = 1,

@@ -348,6 +348,16 @@ static u64 find_page_size(u64 *stack)
 	return word[1];
 }
 
+/* Every kernel is to have the same page tables. Unlike norandmaps, this lets the code for a random
+ * layout run once. */
+static void restart_with_fixed_layout(u64 *stack)
+{
+	u64 *arguments = stack + 1;
+
+	if (!(sys(personality, ADDR_NO_RANDOMIZE) & ADDR_NO_RANDOMIZE))
+		sys(execve, arguments[0], arguments, arguments + stack[0] + 1);
+}
+
 static struct thread *initialize(u64 *stack)
 {
 	static const int handled[] = { SIGBUS, SIGSEGV, SIGALRM };
@@ -360,6 +370,7 @@ static struct thread *initialize(u64 *stack)
 		      "Run this as init of a virtual machine: it overwrites swap devices and kills all processes.\n");
 		sys(exit_group, 2);
 	}
+	restart_with_fixed_layout(stack);
 	page_size = find_page_size(stack);
 	sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1);

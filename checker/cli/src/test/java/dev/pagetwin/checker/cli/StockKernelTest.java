@@ -75,6 +75,8 @@ class StockKernelTest {
         try (Runner runner = boot()) {
             runner.run(Program.parse("setup; mmap; store data=1; ksm"));
             assertThat(read(runner, "/sys/kernel/mm/ksm/pages_skipped")).matches("[1-9]\\d*");
+            assertThat(read(runner, "/proc/sys/kernel/randomize_va_space")).isEqualTo("2");
+            assertThat(read(runner, "/proc/1/maps")).containsPattern("-10{12} rw-p .*\\[stack]");
             assertThat(read(runner, "/proc/sys/vm/overcommit_memory")).isEqualTo("0");
             assertThat(read(runner, "/proc/sys/vm/compaction_proactiveness")).isEqualTo("20");
             assertThat(read(runner, "/proc/sys/vm/compact_unevictable_allowed")).isEqualTo("1");

@@ -242,7 +242,7 @@ public final class PatchCoverage {
             List<Site> sites = sites(after, hunk, built);
             if (sites.isEmpty()) {
                 Site around = site(after, hunk.newFirst(), built ? around(before, after, hunk) : Probe.FILE);
-                addDeletion(change, hunk, around.probe, around.folded);
+                addDeletion(change, hunk, new Site(deletionLine(after, hunk), around.probe, around.folded));
             } else {
                 plans.add(new Plan(change, hunk, sites, false));
             }
@@ -263,9 +263,16 @@ public final class PatchCoverage {
                         .anyMatch(structural.negate());
     }
 
-    private void addDeletion(Series.FileChange change, Series.Hunk hunk, Probe around, boolean folded) {
-        Site site = new Site(Math.max(1, hunk.newStart()), around, folded);
-        plans.add(new Plan(change, hunk, around.equals(Probe.NO_CODE) ? List.of() : List.of(site), true));
+    /** The line before a deletion, unless that is the condition of its block: it runs whether or not the block does. */
+    private static int deletionLine(SourceFile after, Series.Hunk hunk) {
+        int before = Math.max(1, hunk.newStart());
+        boolean opens =
+                after.on(before, before).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
+        return opens ? hunk.newFirst() : before;
+    }
+
+    private void addDeletion(Series.FileChange change, Series.Hunk hunk, Site site) {
+        plans.add(new Plan(change, hunk, site.probe.equals(Probe.NO_CODE) ? List.of() : List.of(site), true));
     }
 
     /** Braces, labels and the further lines of a table would pad the count, so they count only if nothing else does. */
@@ -340,7 +347,7 @@ public final class PatchCoverage {
         }
         sites.removeIf(site -> site.probe.equals(Probe.NO_CODE));
         if (path.matches(".*\\.(rs|dts[io]?)") && !change.after().isEmpty()) {
-            addDeletion(change, hunk, Probe.FILE, false);
+            addDeletion(change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, false));
         } else {
             plans.add(new Plan(change, hunk, sites, false));
         }

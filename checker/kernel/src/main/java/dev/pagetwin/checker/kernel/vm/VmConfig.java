@@ -53,7 +53,7 @@ public record VmConfig(
 
     /** The README lists what these hide. */
     private static final String COMMAND_LINE =
-            "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr norandmaps"
+            "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";

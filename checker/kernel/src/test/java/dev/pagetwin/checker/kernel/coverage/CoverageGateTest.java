@@ -3,11 +3,13 @@ package dev.pagetwin.checker.kernel.coverage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -117,6 +119,26 @@ class CoverageGateTest {
         assertThat(Stream.of(0, 25, 26)
                         .map(percent -> new CoverageGate(percent).judge(report).verdict()))
                 .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.INCONCLUSIVE);
+    }
+
+    @Test
+    void aDeletionAtTheStartOfABlockIsNotPlacedOnItsCondition() throws IOException {
+        String code = """
+                void entry(int x)
+                { // hot
+                    if (x > 7) { // hot
+                        out(1);
+                    }
+                    out(2); // hot
+                }
+                """;
+        ToyKernel kernel = kernel(code);
+        String after = "#include \"lib.h\"\n" + code;
+        var change = new Series.FileChange(
+                "mm/a.c", after.replace("out(1);", "out(0);\nout(1);"), after, List.of(new Series.Hunk(5, 1, 4, 0)));
+        assertThat(GATE.judge(kernel.coverage(List.of(change)).measure(kernel.ran("hot")))
+                        .detail())
+                .contains("never ran: mm/a.c:5 in entry()", "last condition that ran: mm/a.c:4: if (x > 7)");
     }
 
     @Test
