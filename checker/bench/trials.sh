@@ -118,8 +118,9 @@ static ssize_t trial_show(struct kobject *object, struct kobj_attribute *attribu
 
 static ssize_t trial_store(struct kobject *object, struct kobj_attribute *attribute, const char *text, size_t size)
 {
-	if (text[0] == '1')
-		static_branch_enable(&trial_key);
+	if (text[0] != '1')
+		return -EINVAL;
+	static_branch_enable(&trial_key);
 	return size;
 }
 
@@ -166,19 +167,6 @@ WIPE = 'memset(TAGS, 0, MTE_PAGE_TAG_STORAGE);'
 KNOB_ON = ['--set', '/sys/kernel/mm/trial=1']
 LATE_RESTORE = edit('mm/memory.c', 'do_swap_page', r'(?s)(\tarch_swap_restore[^;]*;\n)(.*?folio_free_swap\(\w+\);\n)', r'\2\1')
 REMARK = first(MTESWAP, 'mte_save_tags', '/* A remark. */')
-# mm/ksm.c has a sysfs directory to put it in.
-KNOB = (edit('mm/ksm.c', 'smart_scan_store', r'(?s).*', r'''\g<0>
-
-bool wipe_tags;
-
-static ssize_t wipe_tags_store(struct kobject *kobj, struct kobj_attribute *attr, const char *buf, size_t count)
-{
-	return kstrtobool(buf, &wipe_tags) ?: count;
-}
-static struct kobj_attribute wipe_tags_attr = __ATTR_WO(wipe_tags);''')
-        + [('mm/ksm.c', lambda text: text.replace('\t&smart_scan_attr.attr,\n', '\t&smart_scan_attr.attr,\n\t&wipe_tags_attr.attr,\n'))]
-        + first(MTESWAP, 'mte_save_tags', 'extern bool wipe_tags;')
-        + after_saving('if (wipe_tags)\n\t\tmemset(TAGS, 0, MTE_PAGE_TAG_STORAGE);'))
 # After a cgroup's own reclaim, some more from all of them.
 GLOBAL_RECLAIM = edit('mm/memcontrol.c', 'memory_reclaim', r'\treclaim_options\s*=[^;]*;\n',
                       r'\g<0>\ttry_to_free_mem_cgroup_pages(root_mem_cgroup, 64, GFP_KERNEL, reclaim_options, NULL);\n')
@@ -214,6 +202,7 @@ CASES = {
     'knob': Case(3, r'if \(trial_on\(\)\).*--set \S+/trial=.*the new knob trial guards', 'diff', [knob(WIPE)]),
     'knob-set': Case(1, 'lost tags', 'diff', [knob(WIPE)], options=KNOB_ON),
     'knob-harmless': Case(0, 'lines ran', 'diff', [knob('cpu_relax();')], options=KNOB_ON),
+    'knob-refused': Case(2, 'EINVAL', 'diff', [knob(WIPE)], options=['--set', '/sys/kernel/mm/trial=maybe']),
     'unused-function': Case(3, r'other architecture: arch/x86.*function mte_unused\(\) never ran', 'diff', [
         new_file('mteused', UNUSED) + include('"mteused.h"') + after_saving('mte_used(TAGS);')
         + first('arch/x86/mm/pgtable.c', 'pte_alloc_one', 'cpu_relax();')]),
@@ -230,9 +219,6 @@ CASES = {
     'smart-scan': Case(0, 'lines? ran', 'diff', [edit('mm/ksm.c', 'should_skip_rmap_item', r'ksm_pages_skipped\+\+;', r'\g<0>\n\tcpu_relax();')]),
     'kmem': Case(0, 'lines? ran', 'diff', [first('mm/memcontrol.c', '__memcg_kmem_charge_page', 'cpu_relax();')]),
     'global-reclaim': Case(0, 'lines? ran', 'diff', [GLOBAL_RECLAIM]),
-    'knob-off': Case(3, '--set.*wipe_tags', 'diff', [KNOB]),
-    'knob-set': Case(1, 'lost tags', 'diff', [KNOB], options=['--set', '/sys/kernel/mm/ksm/wipe_tags=1']),
-    'knob-refused': Case(2, 'EINVAL', 'diff', [KNOB], options=['--set', '/sys/kernel/mm/ksm/wipe_tags=maybe']),
     'series': Case(0, 'ARM64_MTE_PACK.*lines ran', 'directory', series('MTE_PAGE_TAG_STORAGE')),
     'series-bug': Case(1, 'First failing patch: 2/3', 'mbox', series('MTE_PAGE_TAG_STORAGE / 2')),
 }

@@ -22,6 +22,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is tried before it is used. The mirror is empty, so that every attempt to fetch fails. */
 class ToolsTest {
@@ -79,6 +81,25 @@ class ToolsTest {
         assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
         assertThat(said).singleElement().asString().endsWith("does not run the plugin, plugin requires another API");
+    }
+
+    /** The stand-in for QEMU loads the plugin, and exits with the version of the interface that it offers. */
+    @ParameterizedTest
+    @CsvSource({"10.0.13, 4", "11.0.1, 4", "11.1.3, 7"})
+    void thePluginOffersTheInterfaceOfItsQemu(String release, int expected) {
+        installed("cc");
+        String source = """
+                #include <dlfcn.h>
+                const char banner[] = "QEMU emulator version %s";
+                int main(int count, char **words) { return *(int *)dlsym(dlopen(words[1], RTLD_LAZY), "qemu_plugin_version"); }
+                """.formatted(release);
+        Path qemu = temp.resolve("qemu");
+        Compiler.compile("cc", List.of(), Map.of("qemu.c", source), qemu, temp);
+        Path plugin = new GuestFiles(KernelCache.at(temp.resolve("real"))).plugin();
+        assertThat(new Subprocess(qemu.toString(), plugin.toString())
+                        .run(temp, Duration.ofMinutes(1))
+                        .code())
+                .isEqualTo(expected);
     }
 
     @Test
