@@ -214,6 +214,7 @@ CASES = {
     'boot': Case(1, r'ksm_init\S+ mm/ksm\.c:\d+.*First failing patch: 1/2.*report: \S+boot\.txt', 'mbox', [first('mm/ksm.c', 'ksm_init', 'BUG_ON(PAGE_SIZE);'), REMARK]),
     'lost-feature': Case(1, 'only without the patch.*First failing patch: 2/2', 'mbox', [
         REMARK, edit('mm/ksm.c', 'ksm_init', r'sysfs_create_group\(.*\)', r'jiffies ? 0 : \g<0>')]),
+    'first-word': Case(1, 'lost data', 'diff', [edit('mm/page_io.c', 'is_folio_zero_filled', r'pos = 0', 'pos = 1')]),
     'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),
     'vma-leak': Case(1, 'leaked vm_area_struct', 'diff', [drop('mm/vma.c', '__split_vma', 'vm_area_free')]),
     'smart-scan': Case(0, 'lines? ran', 'diff', [edit('mm/ksm.c', 'should_skip_rmap_item', r'ksm_pages_skipped\+\+;', r'\g<0>\n\tcpu_relax();')]),

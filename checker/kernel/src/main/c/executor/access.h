@@ -3,11 +3,6 @@
 
 #define MTE ".arch armv8.5-a+memtag\n"
 
-struct granule {
-	u64 low;
-	u64 high;
-};
-
 static void on_signal(int signal, struct siginfo *info)
 {
 	struct thread *self;
@@ -23,15 +18,12 @@ static void on_signal(int signal, struct siginfo *info)
 	__builtin_longjmp(self->recovery, 1);
 }
 
-static u64 repeated(u8 byte)
-{
-	return byte * (~0UL / 0xff);
-}
-
 static u8 byte_of(struct granule granule)
 {
-	return granule.low == granule.high && granule.low == repeated(granule.low) ? (u8)granule.low
-	                                                                           : TORN;
+	u8 byte = granule.low | granule.high;
+	struct granule whole = granule_of(byte);
+
+	return granule.low == whole.low && granule.high == whole.high ? byte : TORN;
 }
 
 /* One instruction each, so that a race cannot tear a granule. */
@@ -48,7 +40,12 @@ static u8 load(u64 address)
 
 static void store(u64 address, u8 byte)
 {
-	asm volatile("stp %0, %0, [%1]" : : "r"(repeated(byte)), "r"(address) : "memory");
+	struct granule granule = granule_of(byte);
+
+	asm volatile("stp %0, %1, [%2]"
+	             :
+	             : "r"(granule.low), "r"(granule.high), "r"(address)
+	             : "memory");
 }
 
 static u8 ldg(u64 address)
@@ -100,7 +97,7 @@ static long read_through_udmabuf(u64 position, struct granule *data)
 	sys(close, fd);
 	if (page < 0)
 		return page;
-	memset(data, load(page + position % page_size), sizeof(*data));
+	*data = granule_of(load(page + position % page_size));
 	sys(munmap, page, page_size);
 	return sizeof(*data);
 }
@@ -121,7 +118,7 @@ static int access_by_kernel(struct thread *self, u64 address)
 	const struct call *call = &self->call;
 	struct access *seen = &self->message.access;
 	u64 position = position_of(call->off) + granule_offset(call->granule);
-	struct granule data = { repeated(call->data), repeated(call->data) };
+	struct granule data = granule_of(call->data);
 	struct iovec local = { (u64)&data, sizeof(data) };
 	struct iovec remote = { address, sizeof(data) };
 	struct iovec tag = { (u64)&seen->tags[call->granule], 1 };

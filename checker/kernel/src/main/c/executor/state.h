@@ -132,3 +132,17 @@ static u64 granule_offset(int granule)
 
 	return (granule * stride + granule * (stride - 1) / (GRANULES - 1)) * GRANULE_SIZE;
 }
+
+struct granule {
+	u64 low;
+	u64 high;
+};
+
+/* The 16 bytes that stand for a value. Some leave one word zero, so that code which looks at only
+ * some words of a page is noticed. */
+static struct granule granule_of(u8 value)
+{
+	u64 word = value * (~0UL / 0xff);
+
+	return (struct granule){ value % 8 == 6 ? 0 : word, value % 8 == 5 ? 0 : word };
+}

@@ -341,7 +341,7 @@ static void create_source(void)
 	source = (u8 *)sys(mmap, 0, page_size + SOURCE_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED,
 	                   source_fd);
 	for (int value = 0; value < TORN; value++)
-		memset(source + value * GRANULE_SIZE, value, GRANULE_SIZE);
+		((struct granule *)source)[value] = granule_of(value);
 	copied = (u64 *)(source + page_size);
 	for (u64 i = 0; i < SOURCE_SIZE / sizeof(*copied); i++)
 		copied[i] = COPIED * (~0UL / 0xff);

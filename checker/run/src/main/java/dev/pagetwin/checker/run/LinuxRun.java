@@ -202,8 +202,8 @@ final class LinuxRun {
         if (repeatable.size() < failures.size()) {
             summary.line(
                     KernelSummary.SKIPPED,
-                    Phrases.count(failures.size() - repeatable.size(), "race")
-                            + " of the base in the check for fixed failures");
+                    Phrases.count(failures.size() - repeatable.size(), "intermittent failure")
+                            + " of the base in the check for fixes");
         }
         return repeatable;
     }

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -38,9 +39,12 @@ final class PatchVerdict {
                 : Verdict.PASS;
     }
 
-    /** Any patch moves the window of a race, so a race that no longer reproduces may still be there. */
+    /** Any patch moves the window of a race, and what stale memory holds. Such a bug may still be there. */
     static boolean canShowFix(Finding finding) {
-        return !finding.program().uses(Arg.RACE) && !finding.program().uses(Arg.KILL);
+        Violation.Mismatch value = finding.failure().mismatch();
+        boolean stale = value != null
+                && (value.kind() == Violation.Kind.WRONG_DATA || value.kind() == Violation.Kind.WRONG_TAGS);
+        return !stale && !finding.program().uses(Arg.RACE) && !finding.program().uses(Arg.KILL);
     }
 
     /** A failure cannot be blamed on the patch if there is no base to compare with. */

@@ -26,6 +26,7 @@ import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -74,6 +75,14 @@ class PatchVerdictTest {
         assertThat(PatchVerdict.canShowFix(crash())).isTrue();
         assertThat(PatchVerdict.canShowFix(
                         new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
+                .isFalse();
+    }
+
+    @Test
+    void norCanAReadOfStaleMemory() {
+        var value = new Violation.Mismatch(Violation.Kind.WRONG_DATA, 0, 0, 2, List.of(1L));
+        Failure failure = new Failure(Failure.Source.OBSERVATION, "wrong data", 1, "made up", "", value);
+        assertThat(PatchVerdict.canShowFix(new Finding(crash().program(), failure)))
                 .isFalse();
     }
 

@@ -5,7 +5,9 @@ import dev.pagetwin.checker.kernel.patch.Series;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
@@ -16,8 +18,9 @@ import java.util.regex.Pattern;
  * @param builder the workspace and the versions of the tools
  */
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
-    /** Files that a series' build cannot run, since no host program is made from them. */
-    private static final Pattern ONLY_COMPILED = Pattern.compile("(arch/arm64/)?mm/.*\\.c");
+    /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
+    private static final Pattern ONLY_COMPILED =
+            Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c");
 
     /**
      * One version to build.
@@ -33,6 +36,13 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
         return paths;
+    }
+
+    /** Names all that the build of a base may run. */
+    static String rules(Job base) throws IOException {
+        Map<String, String> files = new TreeMap<>(base.sources().files());
+        files.keySet().removeIf(ONLY_COMPILED.asMatchPredicate());
+        return Digest.of(files.toString());
     }
 
     /** Names all that the build of any patch may run. Series that agree in it can share their objects. */

@@ -7,12 +7,16 @@ import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,10 +53,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** A compiler's own status, unlike that of a skipped file or of a make further down. */
     private static final Pattern COMPILE_ERROR = Pattern.compile("(?m)] Error 1$");
 
-    /** What no source file is to blame for. */
-    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^.*(No space left on device|Disk quota exceeded"
-            + "|Cannot allocate memory|out of memory allocating|Killed|internal compiler error"
-            + "|error while loading shared libraries|^bwrap: ).*");
+    /** What no source file is to blame for. gcc quotes source lines behind a bar. */
+    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: |(?![ \\d]*\\|).*("
+            + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
+            + "|error while loading shared libraries|Killed signal)|out of memory allocating|] Killed$)).*");
 
     private static final int ERROR_LINES = 40;
 
@@ -110,11 +114,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         // Sources and config are fixed during one make, so a header that lives no longer cannot be stale.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
+        OutputStream log = Files.newOutputStream(workspace.log());
         Process process = new ProcessBuilder(command(environment, arguments))
                 .directory(workspace.source().toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(workspace.log().toFile())
                 .start();
+        // Through a pipe: with a descriptor of the file, the build could change its mode.
+        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copy(process, log), Make::start);
         try {
             for (int poll = 0; process.isAlive(); poll++) {
                 if (poll % 10 == 0) {
@@ -130,9 +136,27 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             }
             process.onExit().join();
         }
+        try {
+            logged.join();
+        } catch (CompletionException e) {
+            throw new IOException(e.getCause());
+        }
         workspace.sanitize();
         Directories.delete(workspace.precompiled());
         return process.exitValue() == 0;
+    }
+
+    private static void start(Runnable work) {
+        new Thread(work, "kbuild's output").start();
+    }
+
+    private static long copy(Process from, OutputStream to) {
+        try (to;
+                InputStream output = from.getInputStream()) {
+            return output.transferTo(to);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
     }
 
     private void installWrapper() throws IOException {

@@ -12,9 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
@@ -28,9 +26,6 @@ import java.util.regex.Pattern;
  */
 final class SeriesBuilds {
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
-
-    /** Files that the base's build is taken not to run. */
-    private static final Pattern PASSIVE = Pattern.compile("(?!scripts/|(.*/)?tools/).*\\.[chS]");
 
     private final BuildCache cache;
     private final Toolchain tools;
@@ -179,9 +174,7 @@ final class SeriesBuilds {
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.phase("copying sources");
         if (job == base) {
-            Map<String, String> rules = new TreeMap<>(base.sources().files());
-            rules.keySet().removeIf(PASSIVE.asMatchPredicate());
-            workspace.useBaseObjects(Digest.of(rules.toString()));
+            workspace.useBaseObjects(Jobs.rules(base));
         } else {
             workspace.useSeriesObjects(lineage, base.sources(), base.key(), progress);
         }

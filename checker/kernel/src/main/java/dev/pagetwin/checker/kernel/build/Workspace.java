@@ -15,11 +15,11 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
@@ -140,7 +140,7 @@ record Workspace(Path directory) {
             throws IOException {
         Path manifest = directory.resolve("manifest");
         Map<String, String> present = StateFiles.readMap(manifest);
-        Map<String, String> wanted = new HashMap<>(snapshot.files());
+        TreeMap<String, String> wanted = new TreeMap<>(snapshot.files());
         strict.forEach(path -> wanted.computeIfPresent(path, (key, digest) -> digest + " strict"));
         TreeSet<String> differing = new TreeSet<>();
         wanted.forEach((path, digest) -> {
@@ -148,6 +148,7 @@ record Workspace(Path directory) {
                 differing.add(path);
             }
         });
+        differing.forEach(path -> requireDistinct(path, wanted));
         present.keySet().stream().filter(path -> !wanted.containsKey(path)).forEach(differing::add);
         // If we are interrupted, the next run must not trust these files.
         differing.forEach(path -> present.put(path, "unknown"));
@@ -175,6 +176,18 @@ record Workspace(Path directory) {
         }
         StateFiles.writeMap(manifest, wanted);
         return differing;
+    }
+
+    /** Writing over a directory, or through a link, would change files behind the manifest's back. */
+    private static void requireDistinct(String path, TreeMap<String, String> files) {
+        boolean clashes =
+                !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
+        for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
+            clashes |= files.containsKey(path.substring(0, slash));
+        }
+        if (clashes) {
+            throw new BadInput(path + ": found one name for a file and a directory, expected only one of them");
+        }
     }
 
     private Path inside(String path) throws IOException {

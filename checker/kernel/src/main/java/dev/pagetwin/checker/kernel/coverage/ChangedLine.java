@@ -37,6 +37,10 @@ public record ChangedLine(String path, int number, String function, Status statu
         return status == Status.RAN;
     }
 
+    ChangedLine neverRan() {
+        return new ChangedLine(path, number, function, Status.NEVER_RAN, "");
+    }
+
     public boolean counts() {
         return status != Status.FOLDED && status != Status.EXEMPT;
     }

@@ -96,7 +96,9 @@ public record CoverageGate(int failUnder) {
             lines.add("and " + Phrases.count(report.gaps().size() - SHOWN, "more place") + "; --verbose lists them");
         }
         guards(report).forEach(knob -> lines.add(Output.oneLine("To test what it guards: " + knob.option())));
-        if (report.count(Status.NOT_BUILT) > 0) {
+        if (report.lines().stream()
+                .anyMatch(line ->
+                        line.status() == Status.NOT_BUILT && !line.reason().equals(Probe.OPTIMISED.missing()))) {
             lines.add("To build code that the config leaves out: --config FILE");
         }
         lines.add("To accept untested code: --fail-under 0");

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.report.Phrases;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The coverage of one hunk.
@@ -13,6 +14,10 @@ import java.util.List;
  * @param deletion whether it adds no code, so that one line stands for the code around it
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
+    HunkCoverage map(UnaryOperator<ChangedLine> change) {
+        return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
+    }
+
     public int count(Status status) {
         return (int) lines.stream().filter(line -> line.status() == status).count();
     }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.coverage;
 
 import dev.pagetwin.checker.kernel.coverage.Unit.Kind;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,51 @@ final class LastConditions {
                 .findFirst()
                 .orElse(units.size() - 1);
         return entered(function) ? within(function, index, new HashSet<>()) : beforeCalls(function);
+    }
+
+    /**
+     * The statement on this line, if it tests one of these names and may then have skipped the rest of the line. The
+     * line table does not tell operands apart.
+     */
+    Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
+        List<Unit> units = function.units();
+        for (int i = 1; i + 1 < units.size(); i++) {
+            Unit unit = units.get(i);
+            if (unit.overlaps(line, line)
+                    && ran(function.path(), unit.first(), unit.last())
+                    && firstSkippable(function, unit, names) <= line
+                    && !allHeld(function, i)) {
+                return Optional.of(condition(function, unit));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The line of the first operand that is evaluated only for some values of one of the names. */
+    private int firstSkippable(SourceFunction function, Unit unit, Set<String> names) {
+        if (Collections.disjoint(names, unit.names())) {
+            return Integer.MAX_VALUE;
+        }
+        return tree.file(function.path()).tokens().stream()
+                .filter(token -> unit.overlaps(token.line(), token.line()))
+                .dropWhile(token -> !names.contains(token.text()) && !names.contains("." + token.text()))
+                .dropWhile(token -> !token.text().matches("&&|\\|\\||\\?"))
+                .skip(1)
+                .mapToInt(Token::line)
+                .findFirst()
+                .orElse(Integer.MAX_VALUE);
+    }
+
+    /** Whether the body of a condition without alternatives ran, which shows that every operand did. */
+    private boolean allHeld(SourceFunction function, int index) {
+        Unit control = function.units().get(index);
+        return control.is(Kind.CONTROL)
+                && Collections.disjoint(control.words(), List.of("||", "?"))
+                && function.units().stream()
+                        .skip(index + 1)
+                        .takeWhile(unit -> unit.depth() > control.depth())
+                        .anyMatch(unit ->
+                                unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
     }
 
     private Optional<Condition> within(SourceFunction function, int index, Set<String> labels) {

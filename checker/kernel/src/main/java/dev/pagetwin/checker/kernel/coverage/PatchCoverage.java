@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Maps the changed lines of a series to instructions of the patched kernel. */
 public final class PatchCoverage {
@@ -104,8 +104,42 @@ public final class PatchCoverage {
     }
 
     public CoverageReport measure(BitSet ran) {
-        CoverageReport report = lines(ran);
-        return new CoverageReport(report.hunks(), gaps(report.lines(), ran), knobs);
+        LastConditions conditions = new LastConditions(tree, table, ran);
+        List<HunkCoverage> hunks = lines(ran).hunks().stream()
+                .map(hunk -> hunk.map(line -> behindKnob(line, conditions) ? line.neverRan() : line))
+                .toList();
+        List<ChangedLine> missed = hunks.stream()
+                .flatMap(hunk -> hunk.lines().stream())
+                .filter(line -> line.status() == Status.NEVER_RAN)
+                .toList();
+        return new CoverageReport(hunks, gaps(missed, conditions), knobs);
+    }
+
+    /** A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run. */
+    private boolean behindKnob(ChangedLine line, LastConditions conditions) {
+        return line.ran()
+                ? shortCircuit(line, conditions).isPresent()
+                : line.status() == Status.FOLDED
+                        && !guards(line, lastCondition(line, conditions)).isEmpty();
+    }
+
+    private List<Knob> unsetKnobs() {
+        return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
+    }
+
+    private Optional<Condition> shortCircuit(ChangedLine line, LastConditions conditions) {
+        Set<String> state = new HashSet<>();
+        unsetKnobs().forEach(knob -> state.addAll(knob.state()));
+        return state.isEmpty()
+                ? Optional.empty()
+                : function(line.path(), line.number())
+                        .flatMap(function -> conditions.shortCircuit(function, line.number(), state));
+    }
+
+    private Optional<Condition> lastCondition(ChangedLine line, LastConditions conditions) {
+        return shortCircuit(line, conditions)
+                .or(() -> function(line.path(), line.number())
+                        .flatMap(function -> conditions.before(function, line.number())));
     }
 
     private HunkCoverage measure(Plan plan, BitSet ran) {
@@ -167,29 +201,18 @@ public final class PatchCoverage {
         });
     }
 
-    private List<Gap> gaps(List<ChangedLine> lines, BitSet ran) {
-        LastConditions conditions = new LastConditions(tree, table, ran);
-        List<Knob> unset =
-                knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
-        Function<ChangedLine, Optional<Condition>> last = line ->
-                function(line.path(), line.number()).flatMap(function -> conditions.before(function, line.number()));
-        List<ChangedLine> missed = lines.stream()
-                .filter(line -> line.status() == Status.NEVER_RAN
-                        // A folded line behind a knob that nothing set is no likelier to have run than any other.
-                        || line.status() == Status.FOLDED
-                                && !guards(unset, line, last.apply(line)).isEmpty())
-                .toList();
+    private List<Gap> gaps(List<ChangedLine> missed, LastConditions conditions) {
         List<Gap> gaps = new ArrayList<>();
-        for (List<ChangedLine> group :
-                CoverageReport.group(missed, line -> line.path() + ":" + line.function() + last.apply(line))) {
+        for (List<ChangedLine> group : CoverageReport.group(
+                missed, line -> line.path() + ":" + line.function() + lastCondition(line, conditions))) {
             ChangedLine first = group.get(0);
-            Optional<Condition> condition = last.apply(first);
+            Optional<Condition> condition = lastCondition(first, conditions);
             boolean whole = function(first.path(), first.number())
                     .filter(function -> !conditions.entered(function))
                     .filter(function -> !table.instructions(function.path(), function.first(), function.last())
                             .isEmpty())
                     .isPresent();
-            gaps.add(new Gap(group, whole, condition.orElse(null), guards(unset, first, condition)));
+            gaps.add(new Gap(group, whole, condition.orElse(null), guards(first, condition)));
         }
         gaps.sort(Comparator.comparing((Gap gap) -> gap.knobs().isEmpty())
                 .thenComparing(gap -> gap.condition() == null && !gap.knobs().isEmpty())
@@ -197,9 +220,9 @@ public final class PatchCoverage {
         return gaps;
     }
 
-    private static List<Knob> guards(List<Knob> knobs, ChangedLine line, Optional<Condition> last) {
+    private List<Knob> guards(ChangedLine line, Optional<Condition> last) {
         Set<String> tested = last.map(Condition::names).orElse(Set.of());
-        return knobs.stream()
+        return unsetKnobs().stream()
                 .filter(knob -> !Collections.disjoint(knob.state(), tested)
                         || last.isEmpty()
                                 && knob.path().equals(line.path())
@@ -240,6 +263,10 @@ public final class PatchCoverage {
                 continue;
             }
             List<Site> sites = sites(after, hunk, built);
+            if (sites.stream().anyMatch(site -> site.probe.built())) {
+                sites.removeIf(
+                        site -> site.probe.equals(Probe.OPTIMISED) && onlyIndented(before, after, hunk, site.line));
+            }
             if (sites.isEmpty()) {
                 Site around = site(after, hunk.newFirst(), built ? around(before, after, hunk) : Probe.FILE);
                 addDeletion(change, hunk, new Site(deletionLine(after, hunk), around.probe, around.folded));
@@ -247,6 +274,12 @@ public final class PatchCoverage {
                 plans.add(new Plan(change, hunk, sites, false));
             }
         }
+    }
+
+    /** Such a line is no new code, and without an instruction nothing could ever show that it ran. */
+    private static boolean onlyIndented(SourceFile before, SourceFile after, Series.Hunk hunk, int line) {
+        return IntStream.rangeClosed(hunk.oldFirst(), hunk.oldLast())
+                .anyMatch(old -> before.words(old, old).equals(after.words(line, line)));
     }
 
     /** Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes. */

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -18,8 +17,6 @@ final class Diff {
     private static final String CONTEXT_HUNK = "\\*\\*\\* \\d+(,\\d+)? \\*\\*\\*\\*";
     private static final Pattern HUNK = Pattern.compile(RANGES);
     private static final Pattern START = Pattern.compile("(?md)^([ \t]*@@ -\\d|diff --git |" + CONTEXT_HUNK + ")");
-    private static final Pattern UNINDENTED = Pattern.compile("(?md)^(@@ -\\d|diff --git )");
-    private static final Pattern INDENT = Pattern.compile("(?md)^[ \t]+(?=@@ -\\d)");
     private static final Pattern GIT_HEADER = Pattern.compile(
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
     private static final Pattern FILE_HEADER = Pattern.compile("Index: |diff |--- |\\+\\+\\+ ");
@@ -39,9 +36,7 @@ final class Diff {
 
     private Diff(String original) {
         this.original = original;
-        Matcher indent = INDENT.matcher(original);
-        boolean indented = !UNINDENTED.matcher(original).find() && indent.find();
-        lines = List.of((indented ? original.replaceAll("(?md)^" + indent.group(), "") : original).split("(?<=\n)"));
+        lines = new ArrayList<>(List.of(original.split("(?<=\n)")));
     }
 
     static boolean occursIn(String text) {
@@ -78,6 +73,7 @@ final class Diff {
         String oldFile = "";
         String newFile = "";
         while (at < lines.size()) {
+            unindent();
             String line = peek();
             if (line.startsWith("diff --git ")) {
                 oldFile = "";
@@ -95,6 +91,20 @@ final class Diff {
         }
     }
 
+    /** GNU patch takes a diff that is indented as a whole, also between others that are not. */
+    private void unindent() {
+        String header = peek().stripLeading();
+        String indent = peek().substring(0, peek().length() - header.length());
+        if (!indent.isEmpty() && (header.startsWith("--- ") || header.startsWith("diff --git "))) {
+            for (int i = at;
+                    i < lines.size()
+                            && (lines.get(i).startsWith(indent) || lines.get(i).isBlank());
+                    i++) {
+                lines.set(i, lines.get(i).replaceFirst("^" + indent, ""));
+            }
+        }
+    }
+
     private void skip(String line) {
         if (line.strip().matches(CONTEXT_HUNK)
                 || (at > 0
@@ -102,7 +112,7 @@ final class Diff {
                         && FILE_HEADER.matcher(lines.get(at - 1)).lookingAt())) {
             throw new BadInput("found " + line.strip() + ", expected a hunk in the format of diff -u");
         }
-        if (line.startsWith("@@ -") || line.startsWith("Binary files ")) {
+        if (line.strip().startsWith("@@ -") || line.startsWith("Binary files ")) {
             strays.add(line.strip());
         }
         binary |= line.startsWith("GIT binary patch");

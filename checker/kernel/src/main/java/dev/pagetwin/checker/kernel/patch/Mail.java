@@ -64,7 +64,8 @@ record Mail(Subject subject, String id, List<String> references, Instant date, S
                         .toList(),
                 date(header(mail, "Date")),
                 first(BASE_COMMIT, message + diff),
-                diff);
+                // git leaves an indented diff in the message. Beside a real one it is a quotation.
+                diff.isEmpty() ? message : diff);
     }
 
     private static String header(String mail, String name) {
@@ -96,7 +97,8 @@ record Mail(Subject subject, String id, List<String> references, Instant date, S
         return Diff.occursIn(diff);
     }
 
-    boolean answers(Mail other) {
-        return !references.isEmpty() && references.get(references.size() - 1).equals(other.id);
+    /** How far below another mail this one is in its thread, from 1; 0 if it is not below it. */
+    int distanceFrom(Mail other) {
+        return references.contains(other.id) ? references.size() - references.lastIndexOf(other.id) : 0;
     }
 }

@@ -128,7 +128,7 @@ final class MailThread {
     }
 
     /**
-     * A patch replaces the one with its title. Under a new title, a later version replaces the patch that it answers, or
+     * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it, or
      * else all earlier versions. Any other patch is a follow-up.
      */
     private void takeSingle(Mail patch) {
@@ -136,7 +136,10 @@ final class MailThread {
         Predicate<Mail> outdated =
                 mail -> subject.posting().follows(mail.subject().posting());
         Optional<Integer> place = place(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
-                .or(() -> place(outdated.and(patch::answers)));
+                .or(() -> chosen.values().stream()
+                        .filter(outdated.and(mail -> patch.distanceFrom(mail) > 0))
+                        .min(Comparator.comparingInt(patch::distanceFrom))
+                        .flatMap(answered -> place(answered::equals)));
         if (place.isEmpty()) {
             chosen.values().removeIf(outdated);
         }

@@ -21,6 +21,7 @@ import java.util.zip.GZIPInputStream;
 /** Reads the mails of a file or a directory. */
 record PatchFiles(Git git, Notes notes) {
     private static final String QUILT_SERIES = "series";
+    private static final List<String> MAILDIR = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
     private static final Pattern DIGITS = Pattern.compile("\\d+");
     private static final int LONGEST_NAME = 255;
@@ -33,6 +34,13 @@ record PatchFiles(Git git, Notes notes) {
             return path.endsWith(QUILT_SERIES) && mails(path).stream().noneMatch(Mail::hasDiff)
                     ? read(Directories.parent(path.toAbsolutePath()))
                     : List.of(mails(path));
+        }
+        if (MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory)) {
+            List<Mail> mails = new ArrayList<>();
+            for (String part : MAILDIR) {
+                read(path.resolve(part)).forEach(mails::addAll);
+            }
+            return List.of(mails);
         }
         Path quilt = path.resolve(QUILT_SERIES);
         boolean listed = Files.isRegularFile(quilt);

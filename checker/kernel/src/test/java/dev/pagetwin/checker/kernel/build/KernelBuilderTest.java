@@ -296,6 +296,37 @@ class KernelBuilderTest {
         assertThat(workspace().resolve("objects/marker")).doesNotExist();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"usr/gen_init_cpio.c", "include/linux/crc32poly.h"})
+    void soAreThoseOfABaseWithOtherHostPrograms(String source) throws IOException {
+        write("usr/Makefile", "");
+        build(NONE);
+        Files.createFile(workspace().resolve("objects/marker"));
+        write(source, "");
+        build(NONE);
+        assertThat(workspace().resolve("objects/marker")).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"include/linux", "include/alias/mm.h"})
+    void aFileOverADirectoryOrBehindALinkIsRefusedAndDoesNoHarm(String path) throws IOException {
+        Files.createSymbolicLink(tree.resolve("include/alias"), Path.of("linux"));
+        assertRefused(patch(path, ""), "one name for a file and a directory");
+        assertEquals("6", sum(build(patch("mm/a.c", adds("VALUE + 1")))));
+    }
+
+    @Test
+    void aBuildCannotChangeItsLog() throws IOException {
+        confine();
+        build(patch("mm/Makefile", "$(shell chmod 700 /proc/1/fd/1)\n"));
+        assertFalse(Files.isExecutable(workspace().resolve("series.log")));
+    }
+
+    @Test
+    void aQuotedSourceLineIsNoErrorOfTheHost() {
+        assertRefused(patch("mm/a.c", "int = \"x: No space left on device\";\n"), "mm/a.c:1:5: error");
+    }
+
     @Test
     void aLinkAmongTheObjectsIsNotFollowed() throws IOException {
         Path secret = Files.writeString(directory.resolve("secret"), "secret");

@@ -314,6 +314,56 @@ class CoverageGateTest {
         assertThat(GATE.judge(report).verdict()).isEqualTo(Verdict.PASS);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            p[0] || (on &&;   hot;  INCONCLUSIVE: the new knob a.on guards 1 line that never ran
+            p[0] && (on &&;   cold; INCONCLUSIVE: the new knob a.on guards 1 line that never ran
+            p[0] && (on &&;   hot;  PASS: 3 of 3 changed lines ran
+            on + p[0] + (1 +; cold; PASS: 3 of 3 changed lines ran
+            """)
+    void aKnobGuardsTheOperandsAfterIt(String start, String body, String expected) throws IOException {
+        ToyKernel kernel = kernel("""
+                static bool on; // +
+                module_param(on, bool, 0644); // +
+                void entry(volatile int *p)
+                { // hot
+                    if (%s // + hot
+                        p[1])) // + hot
+                        out(0); // %s
+                    out(1); // hot
+                }
+                """.formatted(start, body));
+        assertThat(GATE.judge(measure(kernel)).text()).isEqualTo(expected);
+        assertThat(GATE.judge(kernel.coverage(kernel.additions(), "a.on=1").measure(kernel.ran("hot")))
+                        .verdict())
+                .isEqualTo(Verdict.PASS);
+    }
+
+    @Test
+    void aLineWithoutInstructionsThatWasOnlyIndentedIsNotCounted() throws IOException {
+        String code = """
+                #define nothing() (void)0
+                int entry(volatile int *p)
+                { // hot
+                    if (*p) { // hot
+                        nothing();
+                        return 0;
+                    }
+                    out(1);
+                    return 0;
+                }
+                """;
+        ToyKernel kernel = kernel(code);
+        String after = "#include \"lib.h\"\n" + code;
+        for (String old : List.of("nothing();", "other();")) {
+            String before = after.replace("(*p)", "(!*p)").replace("    nothing();", old);
+            var change = new Series.FileChange("mm/a.c", before, after, List.of(new Series.Hunk(5, 2, 5, 2)));
+            TestResult result = GATE.judge(kernel.coverage(List.of(change)).measure(kernel.ran("hot")));
+            assertThat(result.verdict()).isEqualTo(old.equals("other();") ? Verdict.INCONCLUSIVE : Verdict.PASS);
+            assertThat(result.detail()).doesNotContain("--config");
+        }
+    }
+
     @Test
     void aKnobInAFieldGuardsOnlyWhatTestsThatField() throws IOException {
         CoverageReport report = measure(kernel("""

@@ -83,6 +83,28 @@ class SelectionTest extends SeriesFixture {
     }
 
     @Test
+    void aNewVersionBelowAReviewReplacesThePatchAboveIt() {
+        String answer = mail("c r 3 [PATCH v2] z")
+                .replace("In-Reply-To", "References: <a@example.org> <b@example.org>\nIn-Reply-To");
+        assertThat(added(read("-", mbox("a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; r b 2 Re: y") + answer)))
+                .isEqualTo("a c");
+    }
+
+    @Test
+    void readsAMaildir() throws IOException {
+        String maildir = directory("new/1", mail("a - 1 [PATCH 1/2] x"), "cur/2:2,S", mail("b a 1 [PATCH 2/2] y"));
+        assertThat(added(read(maildir, ""))).isEqualTo("a b");
+    }
+
+    @Test
+    void readsIndentedDiffsBetweenOthersAndInAMail() {
+        assertThat(added(read("-", adding("a") + adding("b").indent(2) + adding("c"))))
+                .isEqualTo("a b c");
+        assertThat(added(read("-", "Subject: [PATCH] x\n\n" + adding("a").indent(4))))
+                .isEqualTo("a");
+    }
+
+    @Test
     void aNewCoverLetterOutdatesEveryPatch() {
         Series series = read(
                 "-", mbox("a - 1 [PATCH 1/2] x; b a 1 [PATCH 2/2] y; z a 2 [PATCH v2 0/2] c; c z 2 [PATCH v2 1/2] x"));
