@@ -2,6 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.host.Checksums;
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,12 +26,16 @@ class KernelCommandTest {
 
     /** Nobody answers at port 9; a host without apt says that instead. */
     @Test
-    void withoutANetworkSetupSaysSoAndLeavesNothingBehind() throws IOException {
+    void withoutANetworkSetupSaysSoAndLeavesNothingHalfMade() throws IOException {
         Ran ran = Ran.of("setup", "--cache", directory, "--mirror", "http://127.0.0.1:9/debian");
         refused(ran, Files.isExecutable(Path.of("/usr/bin/apt-get")) ? "trixie at http://127.0.0.1:9/debian: " : "");
         try (Stream<Path> left = Files.list(directory)) {
-            assertThat(left).extracting(file -> file.getFileName().toString()).containsExactly("lock");
+            assertThat(left).extracting(Directories::name).isSubsetOf("lock", "guest");
         }
+        // The plugin is compiled first, for the trial of QEMU.
+        assertThat(Directories.files(directory.resolve("guest")))
+                .allMatch(
+                        file -> Checksums.intact(file) || Directories.name(file).endsWith(".checksums"));
     }
 
     @Test
