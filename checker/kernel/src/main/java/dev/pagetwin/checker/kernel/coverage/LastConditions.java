@@ -52,13 +52,19 @@ final class LastConditions {
         for (int i = 1; i + 1 < units.size(); i++) {
             Unit unit = units.get(i);
             if (unit.overlaps(line, line)
-                    && ran(function.path(), unit.first(), unit.last())
+                    && mayHaveRun(function, unit)
                     && firstSkippable(function, unit, names) <= line
                     && !allHeld(function, i)) {
                 return Optional.of(condition(function, unit));
             }
         }
         return Optional.empty();
+    }
+
+    /** A condition that begins with an inlined call may have no instruction of its own. */
+    private boolean mayHaveRun(SourceFunction function, Unit unit) {
+        Set<Integer> own = table.instructions(function.path(), unit.first(), unit.last());
+        return own.isEmpty() ? entered(function) : own.stream().anyMatch(ran::get);
     }
 
     /** The line of the first operand that is evaluated only for some values of one of the names. */

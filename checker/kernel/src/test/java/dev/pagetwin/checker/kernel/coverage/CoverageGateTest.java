@@ -339,6 +339,26 @@ class CoverageGateTest {
                 .isEqualTo(Verdict.PASS);
     }
 
+    /** The line directive stands in for a compiler that gives all of the condition to inlined functions. */
+    @Test
+    void soItDoesInAConditionWithoutInstructions() throws IOException {
+        ToyKernel kernel = kernel("""
+                static bool on; // +
+                module_param(on, bool, 0644); // +
+                void entry(volatile int *p)
+                { // hot
+                    out(0); // hot
+                #line 100
+                    if (p[0] || (on && // +
+                        p[1])) // +
+                #line 11
+                        out(1); // hot
+                    out(2); // hot
+                }
+                """);
+        assertThat(GATE.judge(measure(kernel)).message()).startsWith("the new knob a.on guards");
+    }
+
     @Test
     void aLineWithoutInstructionsThatWasOnlyIndentedIsNotCounted() throws IOException {
         String code = """
