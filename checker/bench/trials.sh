@@ -3,6 +3,7 @@
 
 The patches are made at run time, and reach pagetwin in different forms. TREE is not modified.
   PAGETWIN  the command. Default: checker/pagetwin.
+  PREBUILD  if set, each case's kernels are built first, so that its time leaves the builds out.
   KEEP      a directory that keeps each case's patches and output. Default: a temporary one.
 Exit code: 0 if every verdict is right, 1 if any is wrong, 2 for bad input.
 """
@@ -264,7 +265,10 @@ def trial(tree, name, case, directory):
     directory.mkdir(parents=True, exist_ok=True)
     patch, stdin = write_input(name, case.form, list(diffs(tree, case.patches)), directory)
     command = shlex.split(os.environ.get('PAGETWIN', '')) or [root / 'checker/pagetwin']
-    command += [case.command, '--linux', tree, '--patch', patch, *case.options]
+    kernels = ['--linux', tree, '--patch', patch, *case.options]
+    if os.environ.get('PREBUILD'):
+        subprocess.run([*command, 'replay', *kernels, root / 'counterexamples/mte/unuse-forgets-restore.cex'], input=stdin, capture_output=True, check=False)
+    command += [case.command, *kernels]
     if case.command == 'replay':
         command += [root / 'counterexamples']
     else:

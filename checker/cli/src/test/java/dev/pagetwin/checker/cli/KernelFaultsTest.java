@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;

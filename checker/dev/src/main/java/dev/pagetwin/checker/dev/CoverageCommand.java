@@ -2,10 +2,10 @@ package dev.pagetwin.checker.dev;
 
 import dev.pagetwin.checker.kernel.coverage.CoverageReport;
 import dev.pagetwin.checker.kernel.coverage.LineTable;
-import dev.pagetwin.checker.kernel.fuzz.Campaign;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Search;
-import dev.pagetwin.checker.kernel.fuzz.Session;
+import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.dev;
 
 import dev.pagetwin.checker.cex.AtomicFile;
 import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.KernelChoice;

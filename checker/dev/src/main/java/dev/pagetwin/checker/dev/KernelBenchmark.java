@@ -1,15 +1,16 @@
 package dev.pagetwin.checker.dev;
 
+import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.build.Build;
 import dev.pagetwin.checker.kernel.coverage.LineTable;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.CorpusFile;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
-import dev.pagetwin.checker.kernel.fuzz.Search;
-import dev.pagetwin.checker.kernel.fuzz.Signature;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.search.CorpusFile;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.options.Command;
@@ -67,7 +68,7 @@ abstract class KernelBenchmark extends Command {
         CorpusFile file = corpus == null ? null : new CorpusFile(corpus);
         Capabilities features;
         try (Runner runner = new Runner(vm)) {
-            features = Capabilities.probe(runner);
+            features = Probe.features(runner);
         }
         Search.Result result = measure(
                 vm,

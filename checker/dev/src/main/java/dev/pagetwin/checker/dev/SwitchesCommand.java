@@ -1,18 +1,19 @@
 package dev.pagetwin.checker.dev;
 
+import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.coverage.LineTable;
-import dev.pagetwin.checker.kernel.fuzz.Bug;
-import dev.pagetwin.checker.kernel.fuzz.Campaign;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Outcome;
-import dev.pagetwin.checker.kernel.fuzz.Replayer;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
-import dev.pagetwin.checker.kernel.fuzz.Search;
-import dev.pagetwin.checker.kernel.fuzz.Session;
-import dev.pagetwin.checker.kernel.fuzz.Shrinker;
-import dev.pagetwin.checker.kernel.fuzz.Statistics;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Session;
+import dev.pagetwin.checker.kernel.triage.Shrinker;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;
@@ -132,7 +133,7 @@ final class SwitchesCommand extends KernelBenchmark {
     /** As with {@code --linux}, a feature that stops working is a failure. */
     private void probe(Campaign clean, int number) {
         try (Runner runner = new Runner(with(clean, List.of(number)))) {
-            Capabilities.probe(runner).missing().keySet().stream()
+            Probe.features(runner).missing().keySet().stream()
                     .filter(clean.kernel()::has)
                     .findFirst()
                     .ifPresent(feature -> found(number, "lost " + feature.text()));

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.html;
 
-import dev.pagetwin.checker.kernel.fuzz.Failure;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
 import dev.pagetwin.checker.kernel.text.Legend;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.run;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.run;
 
 import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.fuzz.Bug;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Search;
-import dev.pagetwin.checker.kernel.fuzz.Statistics;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.target.RunContext;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,18 +1,19 @@
 package dev.pagetwin.checker.run;
 
+import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.fuzz.Bug;
-import dev.pagetwin.checker.kernel.fuzz.Campaign;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Feature;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Outcome;
-import dev.pagetwin.checker.kernel.fuzz.Replayer;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
-import dev.pagetwin.checker.kernel.fuzz.Search;
-import dev.pagetwin.checker.kernel.fuzz.Shrinker;
-import dev.pagetwin.checker.kernel.fuzz.Signature;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.triage.Shrinker;
+import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -89,7 +90,7 @@ final class KernelRun {
                                 ? ", expected a file that it has"
                                 : ", expected a value that it takes"));
             });
-            kernel = Capabilities.probe(runner);
+            kernel = Probe.features(runner);
             if (summary.testable(kernel)) {
                 Campaign campaign = new Campaign(
                         target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base(), true);

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.run;
 
+import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.html.PatchPage;
@@ -10,11 +11,11 @@ import dev.pagetwin.checker.kernel.coverage.CoverageReport;
 import dev.pagetwin.checker.kernel.coverage.Knob;
 import dev.pagetwin.checker.kernel.coverage.PatchCoverage;
 import dev.pagetwin.checker.kernel.coverage.Stacks;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Replayer;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.kernel.patch.SeriesReader;
 import dev.pagetwin.checker.kernel.text.KernelCex;
@@ -183,7 +184,7 @@ final class LinuxRun {
             List<Setting> taken = vm.settings().stream()
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
-            return new Base(build, vm.withSettings(taken), Capabilities.probe(runner));
+            return new Base(build, vm.withSettings(taken), Probe.features(runner));
         } catch (GuestException | Runner.Crash e) {
             summary.line("base", "does not boot: " + e.getMessage());
             return null;
@@ -302,7 +303,7 @@ final class LinuxRun {
     private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
         return PatchVerdict.firstFailing(series.patches(), one -> {
             try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
-                return PatchVerdict.atBoot(failure, base.kernel(), Capabilities.probe(runner));
+                return PatchVerdict.atBoot(failure, base.kernel(), Probe.features(runner));
             } catch (Runner.Crash crash) {
                 return PatchVerdict.atBoot(failure, base.kernel(), null);
             } catch (BadInput | Unsupported | GuestException e) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.run;
 
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.patch.Series;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.run;
 import dev.pagetwin.checker.kernel.campaign.ClusterEngine;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
-import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.RunContext;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.build;
 
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.fuzz.CorpusFile;
+import dev.pagetwin.checker.kernel.search.CorpusFile;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.File;

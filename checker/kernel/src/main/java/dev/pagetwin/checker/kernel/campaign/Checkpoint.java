@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.search.Search;
 
 /**
  * A search between two rounds.

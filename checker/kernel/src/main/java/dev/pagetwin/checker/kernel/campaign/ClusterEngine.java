@@ -2,8 +2,8 @@ package dev.pagetwin.checker.kernel.campaign;
 
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
-import dev.pagetwin.checker.kernel.fuzz.Campaign;
-import dev.pagetwin.checker.kernel.fuzz.Search;
+import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.text;
 
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.text;
 
-import dev.pagetwin.checker.kernel.fuzz.Failure;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.report.Wrap;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.translate;
 
-import dev.pagetwin.checker.kernel.fuzz.PageTables;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.kernel.translate;
 
 import dev.pagetwin.checker.cex.Counterexample;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Failure;
-import dev.pagetwin.checker.kernel.fuzz.Feature;
-import dev.pagetwin.checker.kernel.fuzz.Finding;
-import dev.pagetwin.checker.kernel.fuzz.Outcome;
-import dev.pagetwin.checker.kernel.fuzz.Runner;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Arg;

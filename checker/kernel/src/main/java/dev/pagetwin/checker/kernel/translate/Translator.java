@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.translate;
 
 import dev.pagetwin.checker.cex.Counterexample;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Feature;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Collapse;

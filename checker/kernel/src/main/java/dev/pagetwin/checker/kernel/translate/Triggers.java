@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.translate;
 
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Batch;
 import dev.pagetwin.spec.op.Collapse;

@@ -29,7 +29,7 @@ public record VmConfig(
         int cpus,
         String parameters,
         BitSet marks,
-        List<Setting> settings) {
+        List<Setting> settings) implements Vm.Image {
     /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
@@ -118,6 +118,11 @@ public record VmConfig(
                 all,
                 marks,
                 settings);
+    }
+
+    @Override
+    public Vm boot(Call setup) {
+        return new RebootingVm(forSetup(setup));
     }
 
     /** {@link #command} in the sandbox. */

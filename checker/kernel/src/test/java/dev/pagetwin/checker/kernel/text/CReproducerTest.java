@@ -3,7 +3,7 @@ package dev.pagetwin.checker.kernel.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.pagetwin.checker.kernel.fuzz.Failure;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.File;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.fuzz.Capabilities;
-import dev.pagetwin.checker.kernel.fuzz.Feature;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;

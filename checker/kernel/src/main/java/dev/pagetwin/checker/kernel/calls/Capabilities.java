@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.kernel.calls;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.Guest;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What a kernel can be asked to do.
+ *
+ * @param release as {@code uname -r} prints it
+ * @param pageSize in bytes
+ * @param missing the features that it lacks, each with the reason
+ * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
+ */
+public record Capabilities(String release, int pageSize, Map<Feature, String> missing, boolean countsSlabs) {
+    /** The reason for a feature of which nothing is known. Each further probe would cost a boot. */
+    public static final String NOT_PROBED = "not probed, as the kernel keeps crashing";
+
+    /** The end of the reason for a feature whose calls succeed, but raise no counter. */
+    public static final String NO_EFFECT = " does not rise";
+
+    /** A value of {@link Arg#SWAP} that works, if any does. */
+    public String anySwapDevice() {
+        return has(Feature.ZRAM) ? "zram" : has(Feature.BRD) ? "brd" : "loop";
+    }
+
+    public boolean has(Feature feature) {
+        return !missing.containsKey(feature);
+    }
+
+    /** These capabilities with a feature turned off. */
+    public Capabilities without(Feature feature, String reason) {
+        Map<Feature, String> more = new TreeMap<>(missing);
+        more.putIfAbsent(feature, reason);
+        return new Capabilities(release, pageSize, more, countsSlabs);
+    }
+
+    /** {@code CONT_PTES}. */
+    public static int blockPages(int pageSize) {
+        return pageSize == 4096 ? 16 : pageSize == 16384 ? 128 : 32;
+    }
+
+    public int contOrder() {
+        return Integer.numberOfTrailingZeros(Capabilities.blockPages(pageSize));
+    }
+
+    public int pmdOrder() {
+        return Integer.numberOfTrailingZeros(pageSize / Long.BYTES);
+    }
+
+    /** A missing feature that a call needs, or null. */
+    @Nullable
+    public Feature lacks(Call setup, Call call) {
+        Feature.Use use = new Feature.Use(setup, call, pmdOrder());
+        for (Feature feature : missing.keySet()) {
+            if (feature.neededBy(use)) {
+                return feature;
+            }
+        }
+        return null;
+    }
+
+    /** A missing feature that a program needs, or null. */
+    public @Nullable Feature lacks(Program program) {
+        Feature feature = lacks(program.setup(), program.setup());
+        for (Call call : program.calls()) {
+            feature = feature == null ? lacks(program.setup(), call) : feature;
+        }
+        return feature;
+    }
+}

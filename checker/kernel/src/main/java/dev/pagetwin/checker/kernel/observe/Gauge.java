@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.kernel.observe;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** An amount that must not grow from one run of a program to the next: a sum of the kernel's counters. */
+public record Gauge(String name, List<Term> terms) {
+    /** Holds 1 if slab objects are counted exactly. */
+    public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
+
+    static final String BRD_PAGES = "/sys/kernel/debug/ramdisk_pages/ram0";
+
+    /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
+    public static final String UNACCOUNTED = "unaccounted memory";
+
+    /** Debugging would slow these slab caches too much. They are counted exactly after the executor has shrunk them. */
+    private static final List<String> SHRUNK_SLABS = List.of("vm_area_struct", "maple_node");
+
+    private static final String VMSTAT = "/proc/vmstat";
+    private static final String MEMINFO = "/proc/meminfo";
+
+    /** The number after a key at the start of a word, times a factor. */
+    public record Term(int factor, String path, String key) {
+        private Term negated() {
+            return new Term(-factor, path, key);
+        }
+    }
+
+    private Gauge(String name, Term... terms) {
+        this(name, List.of(terms));
+    }
+
+    /** The most telling come first. {@code pageSize} is in bytes. */
+    static List<Gauge> all(int pageSize) {
+        long cont = (long) pageSize * Capabilities.blockPages(pageSize);
+        long pmd = (long) pageSize * pageSize / Long.BYTES;
+        List<Gauge> gauges = new ArrayList<>(List.of(
+                new Gauge(
+                        "swap slots",
+                        meminfo("SwapTotal"),
+                        meminfo("SwapFree").negated(),
+                        meminfo("SwapCached").negated()),
+                new Gauge(
+                        "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
+                new Gauge("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
+                new Gauge("mlocked pages", vmstat("mlock")),
+                new Gauge("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
+                new Gauge("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
+                // A counter is printed as 0 if it is negative. So the sum grows if a page is uncounted on the wrong
+                // node.
+                new Gauge(
+                        "pages in the counters of nodes",
+                        onEachNode(
+                                "anon_pages",
+                                "shmem",
+                                "anon_transparent_hugepages",
+                                "shmem_hugepages",
+                                "file_hugepages")),
+                new Gauge("page tables", vmstat("page_table_pages")),
+                new Gauge(
+                        "pins",
+                        vmstat("foll_pin_acquired"),
+                        vmstat("foll_pin_released").negated()),
+                new Gauge("committed memory", meminfo("Committed_AS")),
+                new Gauge(
+                        "uncharges of committed memory", meminfo("Committed_AS").negated()),
+                new Gauge("zswap entries", meminfo("Zswapped")),
+                new Gauge(
+                        "bytes of swap charged to the cgroup", new Term(1, "/cgroup/programs/memory.swap.current", "")),
+                new Gauge(
+                        "hugetlb pages",
+                        pool(cont, "nr"),
+                        pool(cont, "free").negated(),
+                        pool(pmd, "nr"),
+                        pool(pmd, "free").negated()),
+                new Gauge("hugetlb reservations", pool(cont, "resv"), pool(pmd, "resv")),
+                new Gauge(
+                        "releases of hugetlb reservations",
+                        pool(cont, "resv").negated(),
+                        pool(pmd, "resv").negated()),
+                new Gauge("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
+                new Gauge("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
+                new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
+        for (String slab : Stream.concat(VmConfig.COUNTED_SLABS.stream(), SHRUNK_SLABS.stream())
+                .toList()) {
+            gauges.add(new Gauge(slab + " objects", new Term(1, "/sys/kernel/slab/" + slab + "/objects", "")));
+        }
+        gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));
+        return gauges;
+    }
+
+    /** Unlike {@code MemFree}, the events do not depend on what the per-CPU lists hold. */
+    private static List<Term> unaccounted(int pageKilobytes) {
+        List<Term> terms = new ArrayList<>();
+        for (String key :
+                List.of("Active", "Inactive", "Unevictable", "Slab", "PageTables", "Hugetlb", "HardwareCorrupted")) {
+            terms.add(meminfo(key).negated());
+        }
+        for (String zone : List.of("dma", "dma32", "normal")) {
+            terms.add(new Term(pageKilobytes, VMSTAT, "pgalloc_" + zone + " "));
+        }
+        terms.add(new Term(-pageKilobytes, VMSTAT, "pgfree "));
+        terms.add(new Term(-pageKilobytes, VMSTAT, "nr_zspages "));
+        terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
+        return terms;
+    }
+
+    public static Optional<Gauge> named(String name, int pageSize) {
+        return all(pageSize).stream().filter(gauge -> gauge.name.equals(name)).findFirst();
+    }
+
+    /** What follows an amount: {@code " kB"} or nothing. */
+    public String unit() {
+        return terms.get(0).path().equals(MEMINFO) ? " kB" : "";
+    }
+
+    private static Term meminfo(String key) {
+        return new Term(1, MEMINFO, key + ":");
+    }
+
+    private static Term vmstat(String key) {
+        return new Term(1, VMSTAT, "nr_" + key + " ");
+    }
+
+    private static List<Term> onEachNode(String... keys) {
+        return Stream.of(keys)
+                .flatMap(key -> Stream.of(0, 1)
+                        .map(node ->
+                                new Term(1, "/sys/devices/system/node/node" + node + "/vmstat", "nr_" + key + " ")))
+                .toList();
+    }
+
+    private static Term hugetlbCharge(long size, String file, String key) {
+        String name = size < 1 << 20 ? (size >> 10) + "KB" : (size >> 20) + "MB";
+        return new Term(1, "/cgroup/programs/hugetlb." + name + "." + file, key);
+    }
+
+    private static Term pool(long size, String counter) {
+        return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + size / 1024 + "kB/" + counter + "_hugepages", "");
+    }
+}

@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.kernel.observe;
+
+import java.util.List;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * What a settled kernel with no program running has allocated, read from /proc and /sys.
+ *
+ * @param gauges amounts by name; 0 if this kernel does not report one
+ * @param vmstat the events that a summary reports
+ */
+public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
+    public static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
+
+    public static Usage read(UnaryOperator<String> file, int pageSize) {
+        Map<String, String> texts = new HashMap<>();
+        UnaryOperator<String> once = path ->
+                texts.computeIfAbsent(path, any -> " " + file.apply(path).replace('\n', ' '));
+        Map<String, Long> gauges = new LinkedHashMap<>();
+        boolean slabs = !file.apply(Gauge.SLAB_DEBUGGING).startsWith("0");
+        for (Gauge gauge : Gauge.all(pageSize)) {
+            // Where slabs cannot be counted, KASAN may be allocating pages of its own.
+            if (gauge.name().equals(Gauge.UNACCOUNTED)
+                    ? slabs && !once.apply(Gauge.BRD_PAGES).isBlank()
+                    : slabs || !gauge.name().endsWith(" objects")) {
+                gauges.put(
+                        gauge.name(),
+                        gauge.terms().stream()
+                                .mapToLong(term -> term.factor() * number(once.apply(term.path()), term.key()))
+                                .sum());
+            }
+        }
+        String vmstat = once.apply("/proc/vmstat");
+        return new Usage(
+                gauges,
+                EVENTS.stream()
+                        .collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
+    }
+
+    /** The gauges that are higher than before, with the difference. */
+    public Map<String, Long> growthSince(Usage before) {
+        Map<String, Long> growth = new LinkedHashMap<>();
+        gauges.forEach((name, value) -> growth.put(name, value - before.gauges.getOrDefault(name, value)));
+        growth.values().removeIf(difference -> difference <= 0);
+        return growth;
+    }
+
+    /** A counter that went below 0 is printed as a huge number, and wraps back here. */
+    private static long number(String text, String key) {
+        int at = text.indexOf(" " + key);
+        return at < 0
+                ? 0
+                : text.substring(at + 1 + key.length())
+                        .stripLeading()
+                        .chars()
+                        .takeWhile(Character::isDigit)
+                        .asLongStream()
+                        .reduce(0, (value, digit) -> value * 10 + digit - '0');
+    }
+}

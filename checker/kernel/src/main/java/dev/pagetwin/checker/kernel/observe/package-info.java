@@ -1,0 +1,2 @@
+/** A guest's counters, as values. */
+package dev.pagetwin.checker.kernel.observe;

@@ -1,0 +1,86 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds a WARN, BUG, oops or stall in what a guest reported, and names it by the function in which it happened. */
+final class Crashes {
+    private static final int MAX_LINES = 60;
+    private static final Pattern REPORT = Pattern.compile(
+            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:"
+                    + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
+            Pattern.MULTILINE);
+    private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
+    private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
+
+    private static final Pattern ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
+
+    private Crashes() {}
+
+    /** The first crash, or null. {@code symbolize} turns return addresses into lines of {@code function+0xoffset}. */
+    static @Nullable Failure find(Trace trace, int call, Function<long[], String> symbolize) {
+        Matcher report = REPORT.matcher(trace.console());
+        if (report.find()) {
+            String line = String.valueOf(report.group(1)).replaceFirst(" CPU: \\d+ PID: \\d+", "");
+            String text = trace.console().substring(report.start());
+            String detail = text.lines()
+                    .takeWhile(one -> !one.contains("[ end trace"))
+                    .filter(one -> !one.matches("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*"))
+                    .limit(MAX_LINES)
+                    .collect(Collectors.joining("\n"));
+            return new Failure(Failure.Source.CRASH, title(line, text), call, line, detail, null);
+        }
+        if (trace.end() != Trace.End.STALLED) {
+            return null;
+        }
+        boolean spins = trace.stack().length > 0;
+        String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
+        String message = spins
+                ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
+                : "a call sleeps forever";
+        // The innermost function of a loop differs from sample to sample; the system call does not.
+        return new Failure(
+                Failure.Source.CRASH, "stall" + in(spins ? ENTRY : FUNCTION, stack), call, message, stack, null);
+    }
+
+    private static String title(String line, String text) {
+        if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
+            return "WARNING" + in(FUNCTION, text);
+        }
+        if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
+            return (line.contains("BUG") ? "BUG" : "oops") + in(PC, text);
+        }
+        return line.replaceFirst("^\\S+:\\d+: ", "")
+                .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+    }
+
+    private static String in(Pattern function, String text) {
+        Matcher matcher = function.matcher(text);
+        return matcher.find() ? " in " + matcher.group(1) : "";
+    }
+
+    /** Looks addresses up in the text of {@code /proc/kallsyms}. */
+    static String symbolize(long[] stack, String kallsyms) {
+        NavigableMap<Long, String> symbols = new TreeMap<>();
+        kallsyms.lines()
+                .map(line -> line.split("\\s+"))
+                .filter(words -> words.length > 2 && words[0].matches("\\p{XDigit}{16}"))
+                .forEach(words -> symbols.put(Long.parseUnsignedLong(words[0], 16), words[2]));
+        StringBuilder text = new StringBuilder();
+        for (long address : stack) {
+            Map.Entry<Long, String> symbol = address < 0 ? symbols.floorEntry(address) : null;
+            text.append(symbol == null ? " 0x" : " " + symbol.getValue() + "+0x");
+            text.append(Long.toHexString(symbol == null ? address : address - symbol.getKey()))
+                    .append('\n');
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,140 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import dev.pagetwin.checker.kernel.vm.Signals;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Oracle;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A program, what the guest reported, and the specification's judgement.
+ *
+ * @param judged the number of calls that were judged
+ * @param abandoned why the rest was not judged although nothing failed, or null
+ */
+public record Outcome(
+        Program program,
+        Trace trace,
+        int judged,
+        @Nullable Failure failure,
+        @Nullable String abandoned) {
+    private static final int SIGKILL = 9;
+    private static final long ENOMEM = 12;
+    private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -ENOMEM, -14L /* EFAULT */);
+
+    /** Judges observations and page tables. */
+    static Outcome judge(Program program, Trace trace, int pageSize) {
+        Trace.Completion setup = trace.completion(0);
+        if (setup == null || setup.seen().result() != 0) {
+            return new Outcome(program, trace, 0, null, "the kernel refused the setup");
+        }
+        Oracle oracle = Oracle.initial(program.setup());
+        int judged = 0;
+        for (Step step : program.steps()) {
+            int first = judged + 1;
+            if (program.setup().has(Arg.UNCHECKED) && forkFailed(step, trace, first)) {
+                return new Outcome(program, trace, judged, null, "fork failed");
+            }
+            List<Observation> seen = new ArrayList<>();
+            for (Call call : step.calls()) {
+                Trace.Completion completion = trace.completion(first + seen.size());
+                if (completion == null) {
+                    return unfinished(program, trace, judged);
+                }
+                if (call.type().access()
+                        && !call.has(Arg.KILL)
+                        && completion.seen().pages().size() != call.len()) {
+                    return new Outcome(
+                            program,
+                            trace,
+                            judged,
+                            null,
+                            "the executor could not prepare " + call.type().text());
+                }
+
+                seen.add(completion.seen());
+            }
+            try {
+                oracle = oracle.after(step, seen);
+            } catch (Violation violation) {
+                String shortage = shortage(program, step.calls().get(violation.call()), violation.mismatch());
+                return new Outcome(
+                        program,
+                        trace,
+                        judged,
+                        shortage == null ? Failure.of(violation, first + violation.call()) : null,
+                        shortage);
+            }
+            long[] descriptors = checksPageTables(program) ? trace.pageTables(first) : null;
+            Failure failure = descriptors == null
+                    ? null
+                    : PageTables.check(
+                            descriptors, oracle.memory(), step.first().mm(), pageSize, first);
+            if (failure != null) {
+                return new Outcome(program, trace, judged, failure, null);
+            }
+            judged += seen.size();
+        }
+        return new Outcome(program, trace, judged, null, null);
+    }
+
+    /** That ends the process, even while another of its threads is in an earlier call. */
+    private static boolean forkFailed(Step step, Trace trace, int first) {
+        return IntStream.range(0, step.calls().size()).anyMatch(i -> {
+            Trace.Completion done = trace.completion(first + i);
+            return step.calls().get(i).type() == CallType.FORK
+                    && done != null
+                    && done.seen().result() < 0;
+        });
+    }
+
+    /** Another CPU could be in the middle of changing them. */
+    public static boolean checksPageTables(Program program) {
+        return !program.setup().has(Arg.CPUS) && !program.setup().has(Arg.UNCHECKED);
+    }
+
+    /** Why a call was entitled to fail, or null. */
+    private static @Nullable String shortage(Program program, Call call, Violation.Mismatch mismatch) {
+        if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
+            return null;
+        }
+        // Released kernels leak reservations, which the gauges report.
+        if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == -ENOMEM) {
+            return "the hugetlb pool ran out";
+        }
+        return program.uses(Arg.LIMIT) || program.uses(Arg.IO_ERRORS)
+                ? "a call failed for good after an injected failure"
+                : null;
+    }
+
+    private static Outcome unfinished(Program program, Trace trace, int judged) {
+        if (trace.end() != Trace.End.DIED) {
+            return new Outcome(program, trace, judged, null, "the program did not run to its end");
+        }
+        if (trace.waitStatus() == SIGKILL
+                && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
+            return new Outcome(program, trace, judged, null, "the OOM killer ended a process");
+        }
+        String message = "a process " + Signals.ending(trace.waitStatus());
+        return new Outcome(
+                program,
+                trace,
+                judged,
+                Failure.of(Failure.Source.OBSERVATION, "process died", judged + 1, message),
+                null);
+    }
+
+    public Outcome failing(Failure failure) {
+        return new Outcome(program, trace, judged, failure, null);
+    }
+}

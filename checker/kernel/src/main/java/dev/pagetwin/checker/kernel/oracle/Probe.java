@@ -1,0 +1,95 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.Guest;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds out what a kernel can do. */
+public final class Probe {
+    private static final int MAX_BOOTS = 4;
+    private static final int MAX_HUGE_PAGE = 2 << 20;
+
+private Probe() {}
+
+    /** Tries every feature. That enables zswap, which the kernel remembers until its next boot. */
+    public static Capabilities features(Runner runner) {
+        String release =
+                runner.guest().read("/proc/sys/kernel/osrelease").text().strip();
+        boolean countsSlabs = runner.guest().read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
+        Capabilities found =
+                new Capabilities(release, runner.guest().pageSize(), new EnumMap<>(Feature.class), countsSlabs);
+        Set<Guest> boots = new HashSet<>();
+        for (Feature feature : Feature.values()) {
+            boots.add(runner.guest());
+            boolean hopeless = boots.size() > MAX_BOOTS && feature.compareTo(Feature.MTE) > 0;
+            String reason = hopeless ? Capabilities.NOT_PROBED : refusal(found, feature, runner);
+            if (reason != null) {
+                found.missing().put(feature, reason);
+            }
+        }
+        return found;
+    }
+
+    private static @Nullable String refusal(Capabilities found, Feature feature, Runner runner) {
+        if (feature == Feature.TWO_CPUS) {
+            QemuVersion qemu = runner.qemuVersion();
+            return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
+        }
+        long pmdSize = (long) found.pageSize() << found.pmdOrder();
+        if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
+            return "pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest";
+        }
+        Program probe =
+                Program.parse(feature.probe().replace("CONT", "" + found.contOrder()).replace("PMD", "" + found.pmdOrder()));
+        Call setup = feature.probe().contains("swap=")
+                ? probe.setup()
+                : probe.setup().with(Arg.SWAP, found.anySwapDevice());
+        String before = counter(runner, feature.event());
+        Trace trace = runner.run(new Program(setup, probe.calls())).trace();
+        // A probe that crashes the kernel has found the feature; the search will report the crash.
+        for (int i = 0; i <= probe.calls().size(); i++) {
+            Trace.Completion completion = trace.completion(i);
+            String name = (i == 0 ? setup : probe.calls().get(i - 1)).type().text();
+            if (completion != null && completion.seen().result() < 0) {
+                return name + " returns " + Errno.text(completion.seen().result());
+            }
+            if (completion != null
+                    && completion.seen().pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {
+                return name + " fails";
+            }
+        }
+        return !before.isEmpty() && before.equals(counter(runner, feature.event()))
+                ? feature.event() + Capabilities.NO_EFFECT
+                : null;
+    }
+
+    /** The line of {@code /proc/vmstat}; empty if there is none. */
+    private static String counter(Runner runner, String event) {
+        return event.isEmpty()
+                ? ""
+                : runner.guest()
+                        .read("/proc/vmstat")
+                        .text()
+                        .lines()
+                        .filter(line -> line.startsWith(event + " "))
+                        .collect(Collectors.joining());
+    }
+
+}

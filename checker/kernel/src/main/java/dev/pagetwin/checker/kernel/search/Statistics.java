@@ -1,0 +1,82 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.observe.Usage;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/** What a search did, so that a pass can say what was tested. Counters have names such as {@code call mmap}. */
+public final class Statistics {
+    /** The number of sessions that have run. */
+    public static final String SESSIONS = "sessions";
+    /** The part of the budget that is used up, in calls. */
+    public static final String SPENT = "budget spent";
+
+
+    private final SortedMap<String, Long> counters = new TreeMap<>();
+
+    public long get(String name) {
+        return counters.getOrDefault(name, 0L);
+    }
+
+    /** The counters whose names start with a prefix, by the rest of the name. */
+    public SortedMap<String, Long> group(String prefix) {
+        SortedMap<String, Long> group = new TreeMap<>();
+        counters.subMap(prefix, prefix + Character.MAX_VALUE)
+                .forEach((name, count) -> group.put(name.substring(prefix.length()), count));
+        return group;
+    }
+
+    public void add(String name, long count) {
+        if (count > 0) {
+            counters.merge(name, count, Long::sum);
+        }
+    }
+
+    public void add(Statistics other) {
+        other.counters.forEach(this::add);
+    }
+
+    void add(Outcome outcome) {
+        add("programs", 1);
+        add("calls", outcome.judged());
+
+        add("swap " + Arg.SWAP.text(outcome.program().setup().get(Arg.SWAP)), outcome.judged());
+        add("abandoned " + outcome.abandoned(), outcome.abandoned() == null ? 0 : 1);
+        for (int i = 1; i <= outcome.judged(); i++) {
+            Call call = outcome.program().calls().get(i - 1);
+            Trace.Completion done = outcome.trace().completion(i);
+            Trace.Completion next = outcome.trace().completion(i + 1);
+            long[] descriptors = Outcome.checksPageTables(outcome.program())
+                    ? outcome.trace().pageTables(i)
+                    : null;
+            add(
+                    "calls unchecked",
+                    outcome.program().setup().has(Arg.UNCHECKED) || call.type().invisible() ? 1 : 0);
+            if (done != null) {
+                add("call " + call.type().text(), done.seen().result() >= 0 ? 1 : 0);
+                add("injected failures", done.injected() || call.has(Arg.KILL) ? 1 : 0);
+                if (call.has(Arg.RACE) && next != null && next.start() > done.start() && next.start() < done.end()) {
+                    add("races", 1);
+                    add("races on two CPUs", outcome.program().setup().has(Arg.CPUS) ? 1 : 0);
+                }
+            }
+            add(
+                    "contpte checks",
+                    descriptors != null && LongStream.of(descriptors).anyMatch(PageTables::contiguous) ? 1 : 0);
+        }
+    }
+
+    void add(Usage before, Usage after) {
+        add("leak checks", 1);
+        Usage.EVENTS.forEach(event -> add(
+                "vmstat " + event,
+                after.vmstat().getOrDefault(event, 0L) - before.vmstat().getOrDefault(event, 0L)));
+    }
+}

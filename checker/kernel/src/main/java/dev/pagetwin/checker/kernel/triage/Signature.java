@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Identifies a bug across runs: the title of the failure, and the traits that its shrunk program could not do without.
+ * It is written as {@code lost data with fork, madvise.free}.
+ *
+ * <p>One bug shrinks to different programs, so a signature also covers failures with further traits. A crash is known by
+ * its title alone, which names a function and does not tell how to cause it.
+ */
+public record Signature(String title, SortedSet<String> traits) {
+    private static final String WITH = " with ";
+    private static final Set<CallType> ORDINARY = EnumSet.of(
+            CallType.SETUP, CallType.MMAP, CallType.READ, CallType.LOAD, CallType.LDG, CallType.STORE, CallType.STG);
+
+    public static Signature of(Failure failure, Program program) {
+        return new Signature(
+                failure.title(), failure.source() == Failure.Source.CRASH ? new TreeSet<>() : traits(program));
+    }
+
+    public static SortedSet<String> traits(Program program) {
+        SortedSet<String> traits = new TreeSet<>(traits(program.setup()));
+        program.calls().forEach(call -> traits.addAll(traits(call)));
+        return traits;
+    }
+
+    public static Signature parse(String text) {
+        String[] parts = text.split(WITH, 2);
+        return new Signature(
+                parts[0], new TreeSet<>(parts.length < 2 ? List.<String>of() : List.of(parts[1].split(", "))));
+    }
+
+    public static List<String> traits(Call call) {
+        List<String> traits = new ArrayList<>();
+        if (!ORDINARY.contains(call.type())) {
+            traits.add(
+                    switch (call.type()) {
+                        case PAGEOUT -> CallType.RECLAIM.text();
+                        case FORK_IDLE -> CallType.FORK.text();
+                        case REMOVE, TRUNCATE -> CallType.PUNCH.text();
+                        default -> call.type().text();
+                    });
+        }
+        for (Arg arg : call.type().args()) {
+            if (call.has(arg)) {
+                switch (arg) {
+                    case ORDER -> traits.add("large-folios");
+                    case MAP -> traits.add(call.is(arg, "droppable") ? "droppable" : "file");
+                    case MTE -> traits.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
+                    case PROT, FILE -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
+                    case UNCHECKED,
+                            HANDLER,
+                            POOL,
+                            WIDE,
+                            LOW,
+                            TAGGED,
+                            ORIGIN,
+                            DEVICE,
+                            GROWSDOWN,
+                            HUGETLB,
+                            DONTUNMAP,
+                            WP,
+                            ZSWAP,
+                            LIMIT,
+                            IO_ERRORS,
+                            FAIL_NTH,
+                            RACE,
+                            KILL -> traits.add(arg.text());
+                    default -> {}
+                }
+            }
+        }
+        return traits;
+    }
+
+    public boolean covers(Signature other) {
+        // The title of a crash may itself contain " with ", and then parses as a shorter title with traits.
+        return toString().equals(other.title) || title.equals(other.title) && other.traits.containsAll(traits);
+    }
+
+    @Override
+    public String toString() {
+        return traits.isEmpty() ? title : title + WITH + String.join(", ", traits);
+    }
+}

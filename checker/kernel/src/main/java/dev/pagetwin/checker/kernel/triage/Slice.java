@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Range;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+
+/** The part of a program that can have affected some pages, as far as its addresses tell. */
+public final class Slice {
+    private Slice() {}
+
+    /** The program up to the end of the step that has this call, counted from 1. */
+    public static Program through(Program program, int call) {
+        List<Call> kept = new ArrayList<>();
+        for (Step step : program.steps()) {
+            if (kept.size() < call) {
+                kept.addAll(step.calls());
+            }
+        }
+        return new Program(program.setup(), kept);
+    }
+
+    /** The part that can have affected the pages of the last step. */
+    public static Program ofLastStep(Program program) {
+        List<Step> steps = program.steps();
+        Call last = steps.get(steps.size() - 1).first();
+        return !last.type().takes(Arg.VA)
+                ? program
+                : of(program, last.type().takes(Arg.TO) ? last.destination() : last.range());
+    }
+
+    /** The last few steps, after those that create their processes and mappings. */
+    public static Program tail(Program program, int count) {
+        List<Step> steps = new ArrayList<>(program.steps());
+        Set<CallType> creating = Set.of(CallType.MMAP, CallType.FORK, CallType.EXIT);
+        steps.subList(0, Math.max(0, steps.size() - count))
+                .removeIf(step -> !creating.contains(step.first().type()));
+        return Program.of(program.setup(), steps).defined();
+    }
+
+    /** The program without the steps that touch neither these pages, in any process, nor pages that were moved there. */
+    static Program of(Program program, Range pages) {
+        BitSet relevant = new BitSet();
+        relevant.set(pages.va(), pages.end());
+        List<Step> steps = program.steps();
+        List<Call> kept = new ArrayList<>();
+        for (int i = steps.size() - 1; i >= 0; i--) {
+            boolean touches = false;
+            for (Call call : steps.get(i).calls()) {
+                if (call.type().takes(Arg.TO)) {
+                    relevant.get(call.get(Arg.TO), call.destination().end()).stream()
+                            .forEach(at -> relevant.set(call.va() + at));
+                }
+                touches |= !call.type().takes(Arg.VA)
+                        || !relevant.get(call.va(), call.range().end()).isEmpty();
+            }
+            if (touches) {
+                kept.addAll(0, steps.get(i).calls());
+            }
+        }
+        return new Program(program.setup(), kept).defined();
+    }
+}

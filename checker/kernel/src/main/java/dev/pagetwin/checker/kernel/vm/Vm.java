@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A booted kernel that can go back in time. What it answers is a function of the requests since its initial state.
+ * Not thread-safe. Every method may throw {@link GuestException}.
+ */
+public interface Vm extends AutoCloseable {
+    /** A kernel that can be booted. */
+    interface Image {
+        /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
+        Vm boot(Call setup);
+    }
+
+    /** What the boot reported, which may be a crash. */
+    Trace bootTrace();
+
+    /** In bytes. */
+    int pageSize();
+
+    /** Returns to the initial state, also after a panic or a stall, and drops the saved point. */
+    void reset();
+
+    /** Remembers the present state, in place of an earlier saved point. */
+    void save();
+
+    /** Returns to the saved point, also after a panic or a stall. */
+    void restore();
+
+    /** Runs a program; with {@code profile} it also records the preemption points of each call. */
+    Trace run(Program program, boolean profile);
+
+    /** Lets the kernel finish deferred work and drain its caches. */
+    Trace settle();
+
+    /** Reads a file of the guest; its text is empty if there is none. */
+    Trace read(String path);
+
+    /** Why going back costs a boot, or null if it does not. */
+    @Nullable
+    String slowBecause();
+
+    @Override
+    void close();
+}

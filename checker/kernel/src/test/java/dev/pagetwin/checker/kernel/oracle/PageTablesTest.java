@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import java.util.Arrays;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PageTablesTest {
+    /** A valid, writable user PTE. */
+    private static final long PTE = 0x4000_0043L;
+
+    private static final long CONT = 1L << 52;
+    private static final String MAPPED = "setup pages=256; mmap len=256";
+
+    private static long[] block(int pages, int pageSize) {
+        return LongStream.range(0, pages).map(i -> PTE + CONT + i * pageSize).toArray();
+    }
+
+    private static String check(String text, int pageSize, long... descriptors) {
+        Program program = Program.parse(text);
+        Memory memory = Memory.initial(program.setup());
+        for (Step step : program.steps()) {
+            memory = step.predict(memory);
+        }
+        Failure failure = PageTables.check(descriptors, memory, 0, pageSize, 1);
+        return failure == null ? "passes" : failure.text();
+    }
+
+    private static long bits(String numbers) {
+        return Stream.of(numbers.split(" "))
+                .mapToLong(bit -> 1L << Integer.parseInt(bit))
+                .sum();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4096, 16", "16384, 128", "65536, 32"})
+    void aBlockMustBeWhole(int pageSize, int pages) {
+        assertThat(check(MAPPED, pageSize, block(pages, pageSize))).isEqualTo("passes");
+        assertThat(check(MAPPED, pageSize, block(2 * pages, pageSize))).isEqualTo("passes");
+        assertThat(check(MAPPED, pageSize, block(pages - 1, pageSize))).contains("broken contpte", "is not valid");
+    }
+
+    /** Bit 7 is read-only, 10 is the access flag, and 51 makes a read-only PTE writable and clean. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            0, 0, is not valid
+            15, 0, is not valid
+            0, 52, has not
+            5, 52, has not
+            0, 12, not equally aligned
+            5, 20, not contiguous
+            5, 2, other permissions
+            5, 6, other permissions
+            5, 7, other permissions
+            5, 8, other permissions
+            5, 11, other permissions
+            5, 54, other permissions
+            5, 10, passes
+            5, 7 51, passes
+            """)
+    void onlyAccessAndDirtyStateMayDifferInABlock(int page, String flipped, String result) {
+        long[] block = block(16, 4096);
+        block[page] ^= bits(flipped);
+        assertThat(check(MAPPED, 4096, block)).contains(result);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            mmap, 10, passes
+            mmap, 1 52, passes
+            mmap prot=ro, 7, passes
+            mmap prot=ro, 10, allows writes
+            mmap prot=ro, 7 51, allows writes
+            mmap prot=none, 7, allows reads
+            mmap prot=none, 6, passes
+            mmap; madvise.guard-install, 7, allows reads
+            munmap, 7, allows reads
+            munmap, 0, passes
+            """)
+    void aPteAllowsNoMoreThanItsVma(String calls, String flipped, String result) {
+        assertThat(check("setup; " + calls, 4096, PTE ^ bits(flipped))).contains(result);
+    }
+
+    @Test
+    void blocksAreAlignedToThePageTableBoundary() {
+        String shifted = "setup pages=32 below=8; mmap len=32";
+        long[] descriptors = Arrays.copyOfRange(block(32, 4096), 8, 32);
+        assertThat(check(shifted, 4096, descriptors)).contains("page 0", "is not valid");
+        Arrays.fill(descriptors, 0, 8, 0);
+        assertThat(check(shifted, 4096, descriptors)).isEqualTo("passes");
+        assertThat(check(MAPPED, 4096, descriptors)).contains("not equally aligned");
+    }
+
+    @Test
+    void aBlockMayGoOnBeyondTheRangeUnderTest() {
+        assertThat(check("setup pages=8; mmap len=8 wide=yes", 4096, block(8, 4096)))
+                .isEqualTo("passes");
+    }
+
+    @Test
+    void aHugetlbPageHasManyDescriptors() {
+        assertThat(check("setup pages=2 hugetlb=4; mmap len=2", 4096, block(32, 4096)))
+                .isEqualTo("passes");
+        assertThat(check("setup pages=2 hugetlb=4; mmap", 4096, block(32, 4096)))
+                .contains("wrong PTE", "page 1:");
+    }
+}

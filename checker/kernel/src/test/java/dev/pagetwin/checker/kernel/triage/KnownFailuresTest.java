@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.Violation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class KnownFailuresTest {
+    private static Failure observed(Violation.Kind kind) {
+        return new Failure(
+                Failure.Source.OBSERVATION,
+                Output.lower(kind).replaceAll("[_-]", " "),
+                1,
+                "",
+                "",
+                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)));
+    }
+
+    @Test
+    void aPossibleSecurityBugIsListedByItsTitleOnly() throws IOException {
+        List<String> harmless = Stream.of(Violation.Kind.values())
+                .map(KnownFailuresTest::observed)
+                .filter(failure -> !failure.sensitive())
+                .map(Failure::title)
+                .toList();
+        List<Path> files = Directories.files(Counterexamples.directory().resolve("known"));
+        assertThat(files).isNotEmpty();
+        for (Path file : files) {
+            assertThat(Files.readAllLines(file).stream()
+                            .filter(line -> !line.startsWith("#"))
+                            .map(Signature::parse)
+                            .filter(known -> !known.traits().isEmpty())
+                            .map(Signature::title))
+                    .as(file.toString())
+                    .isSubsetOf(harmless);
+        }
+    }
+}
