@@ -103,16 +103,16 @@ arch/arm64/kernel/mte.c say mte_sync_tags try_page_mte_tagging(page) => !page_mt
 # a page is flagged when it has its first tags, not before
 arch/arm64/kernel/mte.c swap mte_sync_tags mte_clear_page_tags
 
-# mlock goes on behind the area that it has changed
+# mlock goes on behind the VMA that it has changed
 mm/mlock.c drop apply_vma_lock_flags vma_iter_end
 
-# mprotect goes on behind the area that it has changed
+# mprotect goes on behind the VMA that it has changed
 mm/mprotect.c drop do_mprotect_pkey vma_iter_end
 
-# an area that takes in one before it begins where that one began
+# a VMA that takes in one before it begins where that one began
 mm/vma.c say vma_merge_existing_range next->vm_pgoff - pglen => next->vm_pgoff
 
-# an area that takes in a part of the one before it finds the pages of that, too
+# a VMA that takes in a part of the one before it finds the pages of that, too
 mm/vma.c say vma_merge_existing_range dup_anon_vma(next, vma, => dup_anon_vma(vma, next,
 
 # a fault that reads past the swap cache claims the slot
@@ -122,7 +122,7 @@ mm/memory.c say do_swap_page need_clear_cache = true => need_clear_cache = false
 # a slot that had zeroes forgets them when something else is written
 mm/page_io.c drop swap_writepage swap_zeromap_folio_clear
 
-# an area that is cut leaves the iterator at the part that was meant
+# a VMA that is cut leaves the iterator at the part that was meant
 mm/vma.c say __split_vma vma_prev(vmi) => (void)0
 
 # a page that was read and belongs to nobody yet can be moved

@@ -116,7 +116,7 @@ kill_bless() {
   for file in old/*; do sed 's/^compare .*/compare  results/' "$file" >"before/${file#*/}"; done
   blessed_from() {
     rm -rf root/counterexamples && mkdir -p root/counterexamples
-    for area in adi core swap mte; do mkdir root/counterexamples/$area; cp before/*.cex root/counterexamples/$area; done
+    for category in adi core swap mte; do mkdir root/counterexamples/$category; cp before/*.cex root/counterexamples/$category; done
   }
   blessed_from
   bless >/dev/null || { row "kill -9" "hunt --bless" 0 0 "$(head -1 err)"; return; }
@@ -131,9 +131,9 @@ kill_bless() {
     blessed_from
     hit KILL "$(moment)" bless
     strays=$((strays + $(left root)))
-    local whole=0 area
-    for area in before-all/*; do
-      compared "$at/${area#*/}" "$area" "after/${area#*/}" || whole=1
+    local whole=0 category
+    for category in before-all/*; do
+      compared "$at/${category#*/}" "$category" "after/${category#*/}" || whole=1
     done
     ((whole == 0)) && ok=$((ok + 1))
   done

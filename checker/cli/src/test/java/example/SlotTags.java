@@ -46,7 +46,7 @@ public class SlotTags extends Mte {
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        for (int slot = first; slot < first + env().geometry().areaSlots(); slot++) {
+        for (int slot = first; slot < first + env().geometry().slotsPerDevice(); slot++) {
             free(records.remove(slot));
         }
     }

@@ -7,21 +7,21 @@ package dev.pagetwin.impl;
  *
  * @param firstMm first address space
  * @param mms number of address spaces
- * @param firstArea first swap device
- * @param areas number of swap devices
+ * @param firstDevice first swap device
+ * @param devices number of swap devices
  * @param firstPlace first swap offset on each device
  * @param places number of slots on each device
  */
-public record ControlGroup(int firstMm, int mms, int firstArea, int areas, int firstPlace, int places) {
+public record ControlGroup(int firstMm, int mms, int firstDevice, int devices, int firstPlace, int places) {
     public ControlGroup {
-        if (firstMm < 0 || mms < 1 || firstArea < 0 || areas < 1 || firstPlace < 0 || places < 1) {
+        if (firstMm < 0 || mms < 1 || firstDevice < 0 || devices < 1 || firstPlace < 0 || places < 1) {
             throw new IllegalArgumentException("cgroup counts must be at least 1 and indices at least 0");
         }
     }
 
     /** A group that covers the whole kernel. */
-    static ControlGroup whole(int mms, int areas, int slots) {
-        return new ControlGroup(0, mms, 0, areas, 0, slots / areas);
+    static ControlGroup whole(int mms, int devices, int slots) {
+        return new ControlGroup(0, mms, 0, devices, 0, slots / devices);
     }
 
     /** Whether the address space is the group's. */
@@ -30,12 +30,14 @@ public record ControlGroup(int firstMm, int mms, int firstArea, int areas, int f
     }
 
     /** Whether the swap device is the group's. */
-    public boolean hasArea(int area) {
-        return area >= firstArea && area < firstArea + areas;
+    public boolean hasDevice(int device) {
+        return device >= firstDevice && device < firstDevice + devices;
     }
 
     /** Whether the group fits in a kernel of this size. */
-    boolean fits(int kernelMms, int kernelAreas, int areaSlots) {
-        return firstMm + mms <= kernelMms && firstArea + areas <= kernelAreas && firstPlace + places <= areaSlots;
+    boolean fits(int kernelMms, int kernelDevices, int slotsPerDevice) {
+        return firstMm + mms <= kernelMms
+                && firstDevice + devices <= kernelDevices
+                && firstPlace + places <= slotsPerDevice;
     }
 }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param granules tag granules per page
  * @param offsets pages of the shmem file; 0 for no file
  * @param order maximum folio order, at least 0
- * @param areas swap devices; the slots are divided evenly among them, in order
+ * @param devices swap devices; the slots are divided evenly among them, in order
  * @param cont {@code CONT_PTES}, a power of two; 1 disables contpte
  * @param regions tag storage regions that may be reused for data; empty if every frame has dedicated tag storage
  * @param group the cgroup under test; usually the whole kernel
@@ -26,12 +26,12 @@ public record Geometry(
         int granules,
         int offsets,
         int order,
-        int areas,
+        int devices,
         int cont,
         List<TagRegion> regions,
         ControlGroup group) {
     /** The maximum number of swap devices that a swap entry can encode. */
-    public static final int MOST_AREAS = 29;
+    public static final int MOST_DEVICES = 29;
 
     public Geometry {
         check("mms", mms);
@@ -45,16 +45,16 @@ public record Geometry(
         if (order < 0 || order > 30 || 1 << order > frames) {
             throw new IllegalArgumentException("order=" + order + " is below 0, or larger than all frames");
         }
-        check("areas", areas);
-        if (areas > 1 && (areas > MOST_AREAS || slots % (areas << order) != 0)) {
-            throw new IllegalArgumentException("areas=" + areas + " are too many, or do not divide slots=" + slots
+        check("devices", devices);
+        if (devices > 1 && (devices > MOST_DEVICES || slots % (devices << order) != 0)) {
+            throw new IllegalArgumentException("devices=" + devices + " are too many, or do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
         }
         if (Integer.bitCount(cont) != 1 || cont < 1) {
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two");
         }
         regions = List.copyOf(regions);
-        if (!group.fits(mms, areas, slots / areas)) {
+        if (!group.fits(mms, devices, slots / devices)) {
             throw new IllegalArgumentException("group=" + group + " exceeds the geometry");
         }
     }
@@ -68,7 +68,7 @@ public record Geometry(
             int granules,
             int offsets,
             int order,
-            int areas,
+            int devices,
             int cont,
             List<TagRegion> regions) {
         this(
@@ -79,21 +79,21 @@ public record Geometry(
                 granules,
                 offsets,
                 order,
-                areas,
+                devices,
                 cont,
                 regions,
-                ControlGroup.whole(Math.max(1, mms), Math.max(1, areas), Math.max(1, slots)));
+                ControlGroup.whole(Math.max(1, mms), Math.max(1, devices), Math.max(1, slots)));
     }
 
     /** A geometry with dedicated tag storage for every frame. */
     public Geometry(
-            int mms, int vas, int frames, int slots, int granules, int offsets, int order, int areas, int cont) {
-        this(mms, vas, frames, slots, granules, offsets, order, areas, cont, List.of());
+            int mms, int vas, int frames, int slots, int granules, int offsets, int order, int devices, int cont) {
+        this(mms, vas, frames, slots, granules, offsets, order, devices, cont, List.of());
     }
 
     /** A geometry without contpte. */
-    public Geometry(int mms, int vas, int frames, int slots, int granules, int offsets, int order, int areas) {
-        this(mms, vas, frames, slots, granules, offsets, order, areas, 1);
+    public Geometry(int mms, int vas, int frames, int slots, int granules, int offsets, int order, int devices) {
+        this(mms, vas, frames, slots, granules, offsets, order, devices, 1);
     }
 
     /** A geometry with one swap device. */
@@ -113,7 +113,7 @@ public record Geometry(
 
     /** A copy with a different {@code CONT_PTES}. */
     public Geometry withCont(int value) {
-        return new Geometry(mms, vas, frames, slots, granules, offsets, order, areas, value, regions, group);
+        return new Geometry(mms, vas, frames, slots, granules, offsets, order, devices, value, regions, group);
     }
 
     private static void check(String name, int count) {
@@ -123,28 +123,28 @@ public record Geometry(
     }
 
     /** The number of slots per swap device. */
-    public int areaSlots() {
-        return areas == 1 ? slots : slots / areas;
+    public int slotsPerDevice() {
+        return devices == 1 ? slots : slots / devices;
     }
 
     /** The slot's swap device ({@code swp_type}). A lower number means a higher priority. */
-    public int areaOf(@SlotNo int slot) {
-        return areas == 1 ? 0 : slot / areaSlots();
+    public int swapDeviceOf(@SlotNo int slot) {
+        return devices == 1 ? 0 : slot / slotsPerDevice();
     }
 
     /** The first slot of a swap device. */
-    public @SlotNo int firstSlot(int area) {
-        return Ids.slot(area * areaSlots());
+    public @SlotNo int firstSlot(int device) {
+        return Ids.slot(device * slotsPerDevice());
     }
 
     /** The slot's offset on its swap device, in pages from 0. */
     public int placeOf(@SlotNo int slot) {
-        return areas == 1 ? slot : slot % areaSlots();
+        return devices == 1 ? slot : slot % slotsPerDevice();
     }
 
     /** The slot at an offset on a swap device. */
-    public @SlotNo int slot(int area, int place) {
-        return Ids.slot(area * areaSlots() + place);
+    public @SlotNo int slot(int device, int place) {
+        return Ids.slot(device * slotsPerDevice() + place);
     }
 
     /** Bytes that hold the tags of one page, at 4 bits per granule. */

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
@@ -31,8 +31,8 @@ public final class KernelView {
         return k.geometry;
     }
 
-    public SwapArea area(int area) {
-        return k.swap.area(area);
+    public SwapDeviceState deviceState(int device) {
+        return k.swap.deviceState(device);
     }
 
     // ---- address spaces

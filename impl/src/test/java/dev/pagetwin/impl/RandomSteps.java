@@ -57,10 +57,10 @@ public final class RandomSteps {
                 k -> k.readahead.readahead(slot(), pfn()),
                 k -> k.freeSwap.freeSwap(pfn()),
                 k -> k.flushSlot.flushSlot(slot()),
-                k -> k.swapon.swapon(area()),
-                k -> rarely() ? k.swapoff.swapoff(area()) : ResultCode.OK,
-                k -> k.swapoff.finish(area()),
-                k -> rarely() ? k.swapoff.interrupt(area()) : ResultCode.OK,
+                k -> k.swapon.swapon(device()),
+                k -> rarely() ? k.swapoff.swapoff(device()) : ResultCode.OK,
+                k -> k.swapoff.finish(device()),
+                k -> rarely() ? k.swapoff.interrupt(device()) : ResultCode.OK,
                 k -> k.unuse.unuse(mm(), va())));
         sometimes(
                 k -> k.migrate.isolate(pfn()),
@@ -168,8 +168,8 @@ public final class RandomSteps {
         return random.nextInt(8) == 0;
     }
 
-    private int area() {
-        return pick(0, g.areas());
+    private int device() {
+        return pick(0, g.devices());
     }
 
     private int mm() {

@@ -23,7 +23,7 @@ import java.util.List;
  * @param offsets pages of the shmem file, at most 1024; 0 is no file
  * @param order the largest order of a folio, 0 if every folio is one page. Presets scale it: the kernel's smallest
  *     large anonymous folio has order 2
- * @param areas swap devices, at most 29, between which the slots are divided evenly, in order
+ * @param devices swap devices, at most 29, between which the slots are divided evenly, in order
  * @param cont {@code CONT_PTES}, a power of two; 0 disables contpte. Only the hardware monitors depend on it
  * @param regions data pages and the pages that hold their tags, where tag storage is managed; none if every page has
  *     fixed tag storage
@@ -39,7 +39,7 @@ public record Bounds(
         Profile profile,
         int offsets,
         int order,
-        int areas,
+        int devices,
         int cont,
         List<Region> regions) {
     /** The maximum folio order: {@code PMD_ORDER} with 4K pages. */
@@ -59,10 +59,10 @@ public record Bounds(
         if (order < 0 || order > MOST_ORDER || 1 << order > pages) {
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MOST_ORDER + ", or exceeds pages");
         }
-        check("areas", areas, 29);
-        if (areas > 1 && slots % (areas << order) != 0) {
-            throw new IllegalArgumentException("areas=" + areas + " do not divide slots=" + slots + " evenly, each with"
-                    + " room for whole folios of order=" + order);
+        check("devices", devices, 29);
+        if (devices > 1 && slots % (devices << order) != 0) {
+            throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
+                    + " evenly, each with" + " room for whole folios of order=" + order);
         }
         if (cont < 0 || cont > 1024 || Integer.bitCount(cont) > 1) {
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two up to 1024, or 0");
@@ -83,9 +83,9 @@ public record Bounds(
             Profile profile,
             int offsets,
             int order,
-            int areas,
+            int devices,
             int cont) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, areas, cont, List.of());
+        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, List.of());
     }
 
     /** Bounds without contpte. */
@@ -100,8 +100,8 @@ public record Bounds(
             Profile profile,
             int offsets,
             int order,
-            int areas) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, areas, 0);
+            int devices) {
+        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, 0);
     }
 
     /** With one swap device. */
@@ -150,19 +150,19 @@ public record Bounds(
         return Offset.first(offsets);
     }
 
-    public List<SwapDeviceId> areaIds() {
-        return SwapDeviceId.first(areas);
+    public List<SwapDeviceId> deviceIds() {
+        return SwapDeviceId.first(devices);
     }
 
     /** The swap device of a slot. */
-    public SwapDeviceId areaOf(SlotId slot) {
-        return SwapDeviceId.of(slot.index() / (slots / areas));
+    public SwapDeviceId swapDeviceOf(SlotId slot) {
+        return SwapDeviceId.of(slot.index() / (slots / devices));
     }
 
     /** The slots of a swap device. */
-    public List<SlotId> slotsOf(SwapDeviceId area) {
-        int size = slots / areas;
-        return slotIds().subList(area.index() * size, (area.index() + 1) * size);
+    public List<SlotId> slotsOf(SwapDeviceId device) {
+        int size = slots / devices;
+        return slotIds().subList(device.index() * size, (device.index() + 1) * size);
     }
 
     /** Whether a range of {@code len} pages from {@code va} lies in an address space. */
@@ -176,31 +176,33 @@ public record Bounds(
     }
 
     public Bounds withProfile(Profile value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, value, offsets, order, areas, cont, regions);
+        return new Bounds(mms, vas, pages, slots, granules, tags, data, value, offsets, order, devices, cont, regions);
     }
 
     public Bounds withGranules(int value) {
-        return new Bounds(mms, vas, pages, slots, value, tags, data, profile, offsets, order, areas, cont, regions);
+        return new Bounds(mms, vas, pages, slots, value, tags, data, profile, offsets, order, devices, cont, regions);
     }
 
     public Bounds withOffsets(int value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, value, order, areas, cont, regions);
+        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, value, order, devices, cont, regions);
     }
 
     public Bounds withOrder(int value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, value, areas, cont, regions);
+        return new Bounds(
+                mms, vas, pages, slots, granules, tags, data, profile, offsets, value, devices, cont, regions);
     }
 
-    public Bounds withAreas(int value) {
+    public Bounds withDevices(int value) {
         return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, value, cont, regions);
     }
 
     public Bounds withCont(int value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, areas, value, regions);
+        return new Bounds(
+                mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, value, regions);
     }
 
     public Bounds withRegions(List<Region> value) {
-        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, areas, cont, value);
+        return new Bounds(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, value);
     }
 
     /** {@code CONT_PTES}: PTEs per contpte block; defaults to the size of the largest folio in pages. */

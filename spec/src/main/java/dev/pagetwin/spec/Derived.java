@@ -1,7 +1,7 @@
 package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
@@ -32,7 +32,7 @@ public interface Derived extends TagRoom {
     IdMap<SlotId, Slot> slots();
 
     /** The swap devices. */
-    IdMap<SwapDeviceId, SwapArea> areas();
+    IdMap<SwapDeviceId, SwapDeviceState> devices();
 
     /** The address space, which exists. */
     Mm mm(MmId mm);
@@ -232,17 +232,18 @@ public interface Derived extends TagRoom {
     }
 
     /** The state of the slot's swap device. */
-    default SwapArea areaOf(SlotId slot) {
-        return areas().at(bounds().areaOf(slot));
+    default SwapDeviceState deviceStateOf(SlotId slot) {
+        return devices().at(bounds().swapDeviceOf(slot));
     }
 
     /** Whether a swapoff is running, which disables the swap slot cache for all devices. */
     default boolean anyLeaving() {
-        return areas().any(area -> area == SwapArea.LEAVING);
+        return devices().any(state -> state == SwapDeviceState.LEAVING);
     }
 
     /** Whether any slot of the swap device is in use or in the swap slot cache. */
-    default boolean anySlotInUse(SwapDeviceId area) {
-        return bounds().slotsOf(area).stream().anyMatch(slot -> slots().at(slot).state() != SlotState.FREE);
+    default boolean anySlotInUse(SwapDeviceId device) {
+        return bounds().slotsOf(device).stream()
+                .anyMatch(slot -> slots().at(slot).state() != SlotState.FREE);
     }
 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.spec;
 
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param folios the allocations, by first page; a frame in none is free
  * @param pages the content of every frame, blank for a free one
  * @param slots every swap slot
- * @param areas the swap devices
+ * @param devices the swap devices
  */
 public record Machine(
         Bounds bounds,
@@ -38,7 +38,7 @@ public record Machine(
         IdMap<Pfn, Folio> folios,
         IdMap<Pfn, Page> pages,
         IdMap<SlotId, Slot> slots,
-        IdMap<SwapDeviceId, SwapArea> areas)
+        IdMap<SwapDeviceId, SwapDeviceState> devices)
         implements Derived {
 
     /** One empty address space, all memory free, swap on. */
@@ -51,7 +51,7 @@ public record Machine(
                 IdMap.empty(b.pfns()),
                 IdMap.filled(b.pfns(), Page.blank(b.granules())),
                 IdMap.filled(b.slotIds(), Slot.free(b.granules())),
-                IdMap.filled(b.areaIds(), SwapArea.ON));
+                IdMap.filled(b.deviceIds(), SwapDeviceState.ON));
     }
 
     /** An untagged page with zero data. */
@@ -81,11 +81,11 @@ public record Machine(
     }
 
     public Machine withMm(MmId id, Mm mm) {
-        return new Machine(bounds, mms.with(id, mm), file, folios, pages, slots, areas);
+        return new Machine(bounds, mms.with(id, mm), file, folios, pages, slots, devices);
     }
 
     public Machine withoutMm(MmId id) {
-        return new Machine(bounds, mms.without(id), file, folios, pages, slots, areas);
+        return new Machine(bounds, mms.without(id), file, folios, pages, slots, devices);
     }
 
     public Machine withCall(MmId id, @Nullable Call call) {
@@ -98,13 +98,13 @@ public record Machine(
 
     /** Replaces the page's folio; for a free page, allocates a folio that starts there. */
     public Machine withFolio(Pfn page, Folio folio) {
-        return new Machine(bounds, mms, file, folios.with(head(page), folio), pages, slots, areas);
+        return new Machine(bounds, mms, file, folios.with(head(page), folio), pages, slots, devices);
     }
 
     /** Replaces the page's content and keeps its tag storage reservation. */
     public Machine withPage(Pfn page, Page content) {
         Page kept = content.withReserved(page(page).reserved());
-        return new Machine(bounds, mms, file, folios, pages.with(page, kept), slots, areas);
+        return new Machine(bounds, mms, file, folios, pages.with(page, kept), slots, devices);
     }
 
     /** Reserves tag storage for every page of the folio. */
@@ -113,7 +113,7 @@ public record Machine(
         for (Pfn one : pagesOf(page)) {
             reserved = reserved.with(one, page(one).withReserved(true));
         }
-        return new Machine(bounds, mms, file, folios, reserved, slots, areas);
+        return new Machine(bounds, mms, file, folios, reserved, slots, devices);
     }
 
     /** Sets or clears {@code PageAnonExclusive}. */
@@ -127,19 +127,19 @@ public record Machine(
         for (Pfn one : pagesOf(page)) {
             blanked = blanked.with(one, blank());
         }
-        return new Machine(bounds, mms, file, folios.without(head(page)), blanked, slots, areas);
+        return new Machine(bounds, mms, file, folios.without(head(page)), blanked, slots, devices);
     }
 
     public Machine withSlot(SlotId id, Slot slot) {
-        return new Machine(bounds, mms, file, folios, pages, slots.with(id, slot), areas);
+        return new Machine(bounds, mms, file, folios, pages, slots.with(id, slot), devices);
     }
 
-    public Machine withArea(SwapDeviceId id, SwapArea value) {
-        return new Machine(bounds, mms, file, folios, pages, slots, areas.with(id, value));
+    public Machine withDeviceState(SwapDeviceId id, SwapDeviceState value) {
+        return new Machine(bounds, mms, file, folios, pages, slots, devices.with(id, value));
     }
 
     public Machine withFile(SharedFile value) {
-        return new Machine(bounds, mms, value, folios, pages, slots, areas);
+        return new Machine(bounds, mms, value, folios, pages, slots, devices);
     }
 
     /** Updates the expected content (ghost state) of one page. */

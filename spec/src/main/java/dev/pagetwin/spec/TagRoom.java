@@ -137,13 +137,13 @@ public interface TagRoom {
                 && switch (bounds().profile().claim()) {
                     case ALWAYS -> true;
                     case WHEN_TAGGED ->
-                        anyTaggedArea() || claimed(block) || !users(block).isEmpty();
+                        anyTaggedVma() || claimed(block) || !users(block).isEmpty();
                     case ON_DEMAND -> claimed(block) || !users(block).isEmpty();
                 };
     }
 
     /** Whether any process has a tagged VMA. */
-    default boolean anyTaggedArea() {
+    default boolean anyTaggedVma() {
         return mms().any(mm -> mm.vmas().any(Vma::mte));
     }
 }

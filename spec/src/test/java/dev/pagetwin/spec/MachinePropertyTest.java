@@ -279,7 +279,7 @@ class MachinePropertyTest {
         Machine end = walk.steps(1 + walk.random().nextInt(STEPS)).machine();
         Machine m = Settle.swapoff(Settle.finish(end));
         boolean full = m.bounds().pfns().stream().noneMatch(m::free);
-        assertThat(m.bounds().areaIds().stream().anyMatch(m::anySlotInUse) && !full)
+        assertThat(m.bounds().deviceIds().stream().anyMatch(m::anySlotInUse) && !full)
                 .as("after %s", walk)
                 .isFalse();
         assertThat(Scenario.broken(m)).as("after %s", walk).isEmpty();

@@ -56,12 +56,12 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
         return names;
     }
 
-    /** The same in each swap area alone. */
+    /** The same in each swap device alone. */
     private static List<Integer> slots(Bounds b, Random random) {
         List<Integer> names = new ArrayList<>();
-        for (int area = 0; area < b.areas(); area++) {
+        for (int device = 0; device < b.devices(); device++) {
             int first = names.size();
-            groups(b.slots() / b.areas(), b.order(), random).forEach(name -> names.add(first + name));
+            groups(b.slots() / b.devices(), b.order(), random).forEach(name -> names.add(first + name));
         }
         return names;
     }
@@ -120,7 +120,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
                 moved(m.folios(), this::page, this::folio),
                 moved(m.pages(), this::page, this::content),
                 moved(m.slots(), this::slot, s -> new Slot(s.state(), content(s.due()))),
-                m.areas());
+                m.devices());
     }
 
     private static <K extends Id, V> IdMap<K, V> moved(IdMap<K, V> old, UnaryOperator<K> name, UnaryOperator<V> value) {

@@ -133,12 +133,12 @@ public final class Scenario {
 
     // ---- what programs do
 
-    /** One page of a tagged area, written to, so that it is in this frame. */
+    /** One page of a tagged VMA, written to, so that it is in this frame. */
     public Scenario tagged(MmId mm, Va va, Pfn page) {
         return then(new Mmap(mm, va, 1, Prot.RW, true)).then(new Fault(mm, va, true, page));
     }
 
-    /** One page of an area without tags, written to, so that it is in this frame. */
+    /** One page of a VMA without tags, written to, so that it is in this frame. */
     public Scenario untagged(MmId mm, Va va, Pfn page) {
         return then(new Mmap(mm, va, 1, Prot.RW, false)).then(new Fault(mm, va, true, page));
     }

@@ -136,9 +136,9 @@ final class Settle {
     /** swapoff, to the end, if there are frames to read into; else as far as it goes. The machine is at rest. */
     static Machine swapoff(Machine start) {
         Machine m = start;
-        for (int i = 0; i <= start.bounds().areas(); i++) {
-            for (SwapDeviceId area : start.areas().keys()) {
-                m = ifPossible(emptied(ifPossible(m, new Swapoff(area))), new Swapoff.Finish(area));
+        for (int i = 0; i <= start.bounds().devices(); i++) {
+            for (SwapDeviceId device : start.devices().keys()) {
+                m = ifPossible(emptied(ifPossible(m, new Swapoff(device))), new Swapoff.Finish(device));
             }
         }
         return m;

@@ -21,7 +21,7 @@ import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Exit;
 import dev.pagetwin.spec.op.Fault;
@@ -110,7 +110,7 @@ class StoryTest {
                 .then(new FreeSwap(P1))
                 .then(new Swapoff.Finish());
 
-        off.shows(m -> m.areas().at(SwapDeviceId.FIRST), SwapArea.OFF)
+        off.shows(m -> m.devices().at(SwapDeviceId.FIRST), SwapDeviceState.OFF)
                 .reads(A, V0, 5)
                 .readsTag(A, V0, OLD)
                 .readsTag(B, V0, OLD);

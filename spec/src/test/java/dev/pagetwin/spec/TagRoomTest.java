@@ -118,7 +118,7 @@ class TagRoomTest {
     }
 
     @Test
-    void claimedWithTheFirstTaggedAreaEvenFreeStorageTakesNoMoreData() {
+    void claimedWithTheFirstTaggedVmaEvenFreeStorageTakesNoMoreData() {
         Scenario boot = boot(Claim.WHEN_TAGGED, 10, PLAIN).untagged(B, V0, P8);
         assertThat(boot.machine().withheld(P9)).isFalse();
         Scenario tagged = boot.then(new Mmap(A, V0, 1, Prot.RW, true));
@@ -128,7 +128,7 @@ class TagRoomTest {
     }
 
     @Test
-    void whatIsThereAtTheFirstTaggedAreaHasToMoveFirst() {
+    void whatIsThereAtTheFirstTaggedVmaHasToMoveFirst() {
         Scenario waits = boot(Claim.WHEN_TAGGED, 10, PLAIN).untagged(B, V0, P8).tagged(A, V0, P0);
         assertThat(waits.machine().mm(A).presentAt(V0).waits()).isTrue();
         Scenario gone = waits.then(new Storage.Reserve(A, V0))

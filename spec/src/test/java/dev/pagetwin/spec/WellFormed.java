@@ -2,7 +2,7 @@ package dev.pagetwin.spec;
 
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Leaf;
@@ -103,9 +103,9 @@ final class WellFormed {
         expect(inUse || !m.claimed(id), "claimed outside use", id);
         expect(m.cachedAt(id) == null || !m.claimed(id), "cached and claimed", id);
         expect(m.cachedAt(id) == null || slot.due().data() == 0, "data due while cached", id);
-        boolean on = m.areaOf(id) == SwapArea.ON && !m.anyLeaving();
+        boolean on = m.deviceStateOf(id) == SwapDeviceState.ON && !m.anyLeaving();
         expect(on || slot.state() != SlotState.RETURNING, "return cache without swap", id);
-        expect(m.areaOf(id) != SwapArea.OFF || slot.state() == SlotState.FREE, "in use without swap", id);
+        expect(m.deviceStateOf(id) != SwapDeviceState.OFF || slot.state() == SlotState.FREE, "in use without swap", id);
     }
 
     private void ages(MmId mm) {
@@ -126,7 +126,7 @@ final class WellFormed {
         for (Va va : m.bounds().vaIds()) {
             boolean any = m.mm(mm).vmas().has(va) || m.mm(mm).ptes().has(va);
             boolean wanted = any && m.offset(mm, va) == null;
-            expect(m.mm(mm).ghost().has(va) == wanted, "a ghost elsewhere than a private area or entry", mm + " " + va);
+            expect(m.mm(mm).ghost().has(va) == wanted, "a ghost elsewhere than a private VMA or entry", mm + " " + va);
         }
     }
 }

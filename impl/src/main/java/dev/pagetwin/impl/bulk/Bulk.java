@@ -372,37 +372,37 @@ public final class Bulk {
      * swap cache. Rejected steps are skipped. Returns the result of {@code swapoff.finish}. Walks the page tables once,
      * in time linear in the number of swap entries.
      */
-    public long swapoff(int area, @PfnNo int firstPage) {
-        long answer = steps.swapoff.swapoff(area);
+    public long swapoff(int device, @PfnNo int firstPage) {
+        long answer = steps.swapoff.swapoff(device);
         if (answer != ResultCode.OK) {
             return answer;
         }
         cursor = firstPage;
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            unuse(mm, area);
+            unuse(mm, device);
         }
         for (int off = 0; off < k.geometry.offsets(); off++) {
             @SlotNo int slot = k.cache.slot(off);
-            if (slot != Ids.NO_SLOT && k.geometry.areaOf(slot) == area) {
+            if (slot != Ids.NO_SLOT && k.geometry.swapDeviceOf(slot) == device) {
                 bringIn(slot);
                 steps.shmem.unuse(off);
             }
         }
-        int first = k.geometry.firstSlot(area);
-        for (int i = 0; i < k.geometry.areaSlots() && k.swap.inUse(area); i++) {
+        int first = k.geometry.firstSlot(device);
+        for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
             freeSwap(Ids.slot(first + i));
         }
-        return steps.swapoff.finish(area);
+        return steps.swapoff.finish(device);
     }
 
-    private void unuse(int mm, int area) {
+    private void unuse(int mm, int device) {
         @VpnNo int last = k.mms.lastVa();
         int n;
         for (@VpnNo int at = k.mms.firstSwapped(mm, 0, last);
                 at != Ids.NO_VPN;
                 at = at + n > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + n, last)) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            boolean leaves = k.geometry.areaOf(slot) == area;
+            boolean leaves = k.geometry.swapDeviceOf(slot) == device;
             n = leaves ? swapInRun(mm, at, last - at + 1, false) : 1;
             if (n == 0) {
                 n = 1;

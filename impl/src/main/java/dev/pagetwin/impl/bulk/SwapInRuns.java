@@ -11,7 +11,7 @@ import dev.pagetwin.impl.path.Readahead;
 import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
@@ -54,7 +54,7 @@ final class SwapInRuns extends PteRuns {
         long first = words[at];
         long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
         boolean exposes = setsFirstTags && PteCodec.exposesTags(entry);
-        boolean cache = k.tuning.slotCache() && !swap.any(SwapArea.LEAVING);
+        boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.LEAVING);
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
             int taken = exposes || !knowsSlotsWithout ? 0 : unkept(at + i, n - i, first, entry, cache);

@@ -52,14 +52,14 @@ final class SwapOutRuns extends PteRuns {
             return 0;
         }
         int at = tables.place(mm, va);
-        int area = k.geometry.areaOf(slot);
-        int slots = k.geometry.firstSlot(area) + k.geometry.areaSlots() - slot;
+        int device = k.geometry.swapDeviceOf(slot);
+        int slots = k.geometry.firstSlot(device) + k.geometry.slotsPerDevice() - slot;
         int n = k.mms.alike(mm, va, room(at, Math.min(most, slots)));
         long first = words[at];
         int i = 0;
         while (i < n) {
             int taken = untagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
-            swap.taken(area, taken);
+            swap.taken(device, taken);
             i += tookAlike(taken);
             if (i == n || !outOne(at + i, Ids.slot(slot + i))) {
                 break;

@@ -143,7 +143,7 @@ public final class AddressSpaces {
     }
 
     /** Removes the VMAs from a range of pages. */
-    public void removeAreas(int mm, int first, int count) {
+    public void removeVmas(int mm, int first, int count) {
         int at = mm * vas + first;
         for (int i = 0, n; i < count; i += n) {
             n = alike(mm, Ids.vpn(first + i), count - i);
@@ -179,7 +179,7 @@ public final class AddressSpaces {
             n = alike(child, Ids.vpn(va), vas - va);
             byte flags = vma(child, Ids.vpn(va));
             if (VmaFlags.dontCopy(flags)) {
-                removeAreas(child, va, n);
+                removeVmas(child, va, n);
             } else if (VmaFlags.locked(flags)) {
                 Arrays.fill(vmas, child * vas + va, child * vas + va + n, VmaFlags.locked(flags, false));
             }

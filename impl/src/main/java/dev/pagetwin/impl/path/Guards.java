@@ -10,7 +10,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -91,7 +91,7 @@ public final class Guards {
         }
         for (int i = 1; i < 1 << order; i++) {
             if (k.mms.vma(mm, Ids.vpn(va + i)) != k.mms.vma(mm, va)) {
-                return Rejection.NOT_ONE_AREA;
+                return Rejection.SPANS_VMAS;
             }
         }
         return null;
@@ -125,7 +125,7 @@ public final class Guards {
     }
 
     /** Requires {@link #callBegins} and a range without VMAs. */
-    public @Nullable Rejection areaBegins(int mm, @VpnNo int va, int len) {
+    public @Nullable Rejection mmapBegins(int mm, @VpnNo int va, int len) {
         Rejection no = callBegins(mm);
         if (no != null) {
             return no;
@@ -206,38 +206,40 @@ public final class Guards {
      * priority.
      */
     public @Nullable Rejection takesSlots(@SlotNo int slot, int order) {
-        boolean on = slot == Ids.NO_SLOT ? anyOn() : k.swap.areaOf(slot) == SwapArea.ON;
+        boolean on = slot == Ids.NO_SLOT ? anyOn() : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
         if (!on) {
             return Rejection.SWAP_NOT_ON;
         }
         Rejection no = allocatesSlots(slot, order);
-        return no == null && slot != Ids.NO_SLOT && roomBefore(slot, order) ? Rejection.AREA_HAS_ROOM : no;
+        return no == null && slot != Ids.NO_SLOT && roomBefore(slot, order)
+                ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
+                : no;
     }
 
     private boolean anyOn() {
         ControlGroup group = k.geometry.group();
         boolean on = false;
-        for (int area = group.firstArea(); area < group.firstArea() + group.areas(); area++) {
-            on |= k.swap.area(area) == SwapArea.ON;
+        for (int device = group.firstDevice(); device < group.firstDevice() + group.devices(); device++) {
+            on |= k.swap.deviceState(device) == SwapDeviceState.ON;
         }
         return on;
     }
 
     private boolean roomBefore(@SlotNo int slot, int order) {
         ControlGroup group = k.geometry.group();
-        int end = k.geometry.areaOf(slot);
-        for (int area = group.firstArea(); group.hasArea(end) && area < end; area++) {
-            if (k.swap.area(area) == SwapArea.ON && !k.swap.full(area) && roomIn(area, order)) {
+        int end = k.geometry.swapDeviceOf(slot);
+        for (int device = group.firstDevice(); group.hasDevice(end) && device < end; device++) {
+            if (k.swap.deviceState(device) == SwapDeviceState.ON && !k.swap.full(device) && roomIn(device, order)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean roomIn(int area, int order) {
+    private boolean roomIn(int device, int order) {
         ControlGroup group = k.geometry.group();
         for (int i = 0; i < group.places(); i += 1 << order) {
-            if (allocatesSlots(k.geometry.slot(area, group.firstPlace() + i), order) == null) {
+            if (allocatesSlots(k.geometry.slot(device, group.firstPlace() + i), order) == null) {
                 return true;
             }
         }

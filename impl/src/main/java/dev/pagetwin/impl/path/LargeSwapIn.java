@@ -71,7 +71,7 @@ public class LargeSwapIn extends KernelPath {
         }
         for (int i = 0; i < 1 << order; i++) {
             if (k.mms.vma(mm, Ids.vpn(first + i)) != vma) {
-                return Rejection.NOT_ONE_AREA;
+                return Rejection.SPANS_VMAS;
             }
         }
         return null;

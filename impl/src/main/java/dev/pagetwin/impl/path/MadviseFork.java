@@ -26,7 +26,7 @@ public class MadviseFork extends KernelPath {
         for (int i = va; i < va + len; i++) {
             k.mms.setVma(mm, Ids.vpn(i), VmaFlags.advised(k.mms.vma(mm, Ids.vpn(i)), advice));
         }
-        k.pmd.splitByArea(mm, va, Ids.vpn(va + len - 1));
+        k.pmd.splitAtVmaBoundary(mm, va, Ids.vpn(va + len - 1));
         return ResultCode.OK;
     }
 

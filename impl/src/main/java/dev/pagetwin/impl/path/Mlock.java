@@ -25,7 +25,7 @@ public class Mlock extends KernelPath {
         for (int i = va; i < va + len; i++) {
             k.mms.setVma(mm, Ids.vpn(i), VmaFlags.locked(k.mms.vma(mm, Ids.vpn(i)), locked));
         }
-        k.pmd.splitByArea(mm, va, Ids.vpn(va + len - 1));
+        k.pmd.splitAtVmaBoundary(mm, va, Ids.vpn(va + len - 1));
         return ResultCode.OK;
     }
 }

@@ -14,17 +14,17 @@ public class Mmap extends KernelPath {
     }
 
     public long mmap(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        Rejection no = k.guards.areaBegins(mm, va, len);
+        Rejection no = k.guards.mmapBegins(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }
         for (int i = 0; i < len; i++) {
-            k.mms.setVma(mm, Ids.vpn(va + i), area(prot, mte));
+            k.mms.setVma(mm, Ids.vpn(va + i), vma(prot, mte));
         }
         return ResultCode.OK;
     }
 
-    protected byte area(Prot prot, boolean mte) {
+    protected byte vma(Prot prot, boolean mte) {
         return VmaFlags.of(prot, mte);
     }
 }

@@ -27,14 +27,14 @@ public class Mprotect extends KernelPath {
         }
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         for (int i = va, n; i < va + len; i += n) {
-            n = changeAreas(mm, Ids.vpn(i), va + len - i, prot, mte);
+            n = changeVmas(mm, Ids.vpn(i), va + len - i, prot, mte);
         }
         proceed(mm, va, Ids.vpn(va + len - 1));
         return ResultCode.OK;
     }
 
     /** Updates consecutive pages with equal VMA flags. Returns their number. */
-    private int changeAreas(int mm, @VpnNo int va, int most, Prot prot, boolean mte) {
+    private int changeVmas(int mm, @VpnNo int va, int most, Prot prot, boolean mte) {
         int n = k.mms.alike(mm, va, most);
         k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
         return n;

@@ -33,14 +33,14 @@ public class Mremap extends KernelPath {
         }
         if (to != Ids.NO_VPN) {
             splitHuge(mm, va, len, size, to);
-            removeAreas(mm, to, size);
-            removeAreas(mm, va + size, len - size);
+            removeVmas(mm, to, size);
+            removeVmas(mm, va + size, len - size);
             k.calls.move(mm, va, len, to, size, Ids.NO_VPN, false);
             startIfClear(mm);
         } else if (size < len) {
             k.zap.begin(mm, Ids.vpn(va + size), Ids.vpn(va + len - 1), ZapReason.MUNMAP);
         } else {
-            addAreas(mm, va + len, size - len, va, len);
+            addVmas(mm, va + len, size - len, va, len);
         }
         return ResultCode.OK;
     }
@@ -67,7 +67,7 @@ public class Mremap extends KernelPath {
         int first = off < 0 ? k.mms.alike(mm, va, Math.min(len, size)) : 1;
         for (int i = va + first; i < va + Math.min(len, size); i++) {
             if (!continues(mm, va, Ids.vpn(i))) {
-                return Rejection.NOT_ONE_AREA;
+                return Rejection.SPANS_VMAS;
             }
         }
         for (int i = va + len; stays && i < va + size; i++) {
@@ -97,15 +97,15 @@ public class Mremap extends KernelPath {
         }
     }
 
-    private void removeAreas(int mm, int first, int count) {
-        k.mms.removeAreas(mm, first, count);
+    private void removeVmas(int mm, int first, int count) {
+        k.mms.removeVmas(mm, first, count);
     }
 
     /**
      * Maps an empty range with the VMA flags of page {@code like}. File offsets start {@code further} pages after that
      * page's.
      */
-    private void addAreas(int mm, int first, int count, @VpnNo int like, int further) {
+    private void addVmas(int mm, int first, int count, @VpnNo int like, int further) {
         int off = k.mms.offset(mm, like);
         byte flags = k.mms.vma(mm, like);
         if (count > 0) {
@@ -148,7 +148,7 @@ public class Mremap extends KernelPath {
     public void startIfClear(int mm) {
         if (firstInTheWay(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
-            addAreas(mm, k.calls.to(mm), k.calls.size(mm), from, 0);
+            addVmas(mm, k.calls.to(mm), k.calls.size(mm), from, 0);
             proceed(mm, from);
         }
     }
@@ -208,7 +208,7 @@ public class Mremap extends KernelPath {
         int size = k.calls.size(mm);
         @VpnNo int next = nextToMove(mm, at, Ids.vpn(from + Math.min(len, size) - 1));
         if (next == Ids.NO_VPN) {
-            removeAreas(mm, from, len);
+            removeVmas(mm, from, len);
             k.calls.end(mm);
         } else {
             k.calls.move(mm, from, len, k.calls.to(mm), size, next, k.calls.back(mm));

@@ -146,12 +146,12 @@ public class Pmd extends KernelPath {
     }
 
     /** Splits a PMD mapping at either end of the range if it now spans several VMAs. */
-    public void splitByArea(int mm, @VpnNo int first, @VpnNo int last) {
-        splitByArea(mm, first);
-        splitByArea(mm, last);
+    public void splitAtVmaBoundary(int mm, @VpnNo int first, @VpnNo int last) {
+        splitAtVmaBoundary(mm, first);
+        splitAtVmaBoundary(mm, last);
     }
 
-    private void splitByArea(int mm, @VpnNo int va) {
+    private void splitAtVmaBoundary(int mm, @VpnNo int va) {
         if (k.mms.leaf(mm, va) && k.mms.alike(mm, k.mms.leafStart(va), pages()) < pages()) {
             splitPmd(mm, va);
         }

@@ -5,7 +5,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 
 /** Drops references to pages and swap slots, and frees them when unused. */
@@ -77,7 +77,7 @@ public class Release extends KernelPath {
      * running.
      */
     protected void freeSwapSlot(@SlotNo int slot) {
-        if (k.tuning.slotCache() && !k.swap.any(SwapArea.LEAVING)) {
+        if (k.tuning.slotCache() && !k.swap.any(SwapDeviceState.LEAVING)) {
             k.swap.setReturning(slot);
         } else {
             swapRangeFree(slot);

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -24,7 +24,7 @@ public class Shmem extends KernelPath {
 
     /** {@code mmap_region} and {@code shmem_mmap}: the pages of the VMA map the shmem file from {@code off} on. */
     public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
-        Rejection no = k.guards.areaBegins(mm, va, len);
+        Rejection no = k.guards.mmapBegins(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -207,8 +207,8 @@ public class Shmem extends KernelPath {
     /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
-        boolean elsewhere = slot != Ids.NO_SLOT && k.swap.areaOf(slot) != SwapArea.LEAVING;
-        if (!k.swap.any(SwapArea.LEAVING) || elsewhere) {
+        boolean elsewhere = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.LEAVING;
+        if (!k.swap.any(SwapDeviceState.LEAVING) || elsewhere) {
             return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
         }
         if (slot == Ids.NO_SLOT) {

@@ -4,7 +4,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 
 /**
  * The start, completion and interruption of {@code swapoff}. {@link Readahead}, {@link Unuse} and {@link FreeSwap} do
@@ -16,23 +16,23 @@ public class Swapoff extends KernelPath {
     }
 
     /** Stops allocation from the swap device, and drains and disables the swap slot cache. */
-    public long swapoff(int area) {
-        if (k.swap.area(area) != SwapArea.ON) {
+    public long swapoff(int device) {
+        if (k.swap.deviceState(device) != SwapDeviceState.ON) {
             return ResultCode.rejected(Rejection.SWAP_NOT_ON);
         }
-        if (k.swap.any(SwapArea.LEAVING)) {
+        if (k.swap.any(SwapDeviceState.LEAVING)) {
             return ResultCode.rejected(Rejection.SWAPOFF_RUNNING);
         }
-        k.swap.setArea(area, SwapArea.LEAVING);
+        k.swap.setDeviceState(device, SwapDeviceState.LEAVING);
         drain();
         return ResultCode.OK;
     }
 
     /** {@code disable_swap_slots_cache_lock}: every slot of the swap slot cache is free. */
     protected void drain() {
-        for (int area = 0; area < k.geometry.areas(); area++) {
-            for (int i = 0; i < k.geometry.areaSlots() && k.swap.anyReturning(area); i++) {
-                @SlotNo int slot = k.geometry.slot(area, i);
+        for (int device = 0; device < k.geometry.devices(); device++) {
+            for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyReturning(device); i++) {
+                @SlotNo int slot = k.geometry.slot(device, i);
                 if (k.swap.returning(slot)) {
                     k.release.swapRangeFree(slot);
                 }
@@ -41,32 +41,32 @@ public class Swapoff extends KernelPath {
     }
 
     /** Removes the swap device and its saved tags, once no slot is in use. */
-    public long finish(int area) {
-        if (k.swap.area(area) != SwapArea.LEAVING) {
+    public long finish(int device) {
+        if (k.swap.deviceState(device) != SwapDeviceState.LEAVING) {
             return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
         }
-        if (inUse(area)) {
+        if (inUse(device)) {
             return ResultCode.rejected(Rejection.SLOT_IN_USE);
         }
-        k.swap.setArea(area, SwapArea.OFF);
-        invalidateArea(area);
+        k.swap.setDeviceState(device, SwapDeviceState.OFF);
+        invalidateArea(device);
         return ResultCode.OK;
     }
 
-    protected boolean inUse(int area) {
-        return k.swap.inUse(area);
+    protected boolean inUse(int device) {
+        return k.swap.inUse(device);
     }
 
-    protected void invalidateArea(int area) {
-        k.arch.swapInvalidateArea(area);
+    protected void invalidateArea(int device) {
+        k.arch.swapInvalidateArea(device);
     }
 
     /** A signal interrupts swapoff: re-enables the swap device and fails with EINTR. */
-    public long interrupt(int area) {
-        if (k.swap.area(area) != SwapArea.LEAVING) {
+    public long interrupt(int device) {
+        if (k.swap.deviceState(device) != SwapDeviceState.LEAVING) {
             return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
         }
-        k.swap.setArea(area, SwapArea.ON);
+        k.swap.setDeviceState(device, SwapDeviceState.ON);
         return ResultCode.failed(Errno.EINTR);
     }
 }

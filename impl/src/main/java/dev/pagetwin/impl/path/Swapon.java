@@ -2,7 +2,7 @@ package dev.pagetwin.impl.path;
 
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 
 /** {@code swapon}. */
 public class Swapon extends KernelPath {
@@ -10,11 +10,11 @@ public class Swapon extends KernelPath {
         super(k);
     }
 
-    public long swapon(int area) {
-        if (k.swap.area(area) != SwapArea.OFF) {
+    public long swapon(int device) {
+        if (k.swap.deviceState(device) != SwapDeviceState.OFF) {
             return ResultCode.rejected(Rejection.SWAP_NOT_OFF);
         }
-        k.swap.setArea(area, SwapArea.ON);
+        k.swap.setDeviceState(device, SwapDeviceState.ON);
         return ResultCode.OK;
     }
 }

@@ -6,7 +6,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -27,7 +27,7 @@ public class Unuse extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
-        if (!k.swap.any(SwapArea.LEAVING)) {
+        if (!k.swap.any(SwapDeviceState.LEAVING)) {
             return Rejection.SWAP_NOT_LEAVING;
         }
         if (!k.mms.alive(mm)) {
@@ -40,7 +40,7 @@ public class Unuse extends KernelPath {
         if (!PteCodec.isSwap(pte)) {
             return Rejection.NOT_SWAPPED;
         }
-        if (k.swap.areaOf(k.swap.slot(pte)) != SwapArea.LEAVING) {
+        if (k.swap.deviceStateOf(k.swap.slot(pte)) != SwapDeviceState.LEAVING) {
             return Rejection.SWAP_NOT_LEAVING;
         }
         @PfnNo int pfn = k.swap.cachedAt(k.swap.slot(pte));

@@ -44,7 +44,7 @@ public class Zap extends KernelPath {
     public void begin(int mm, @VpnNo int first, @VpnNo int last, ZapReason reason) {
         k.pmd.splitAcross(mm, first, last);
         if (reason != ZapReason.DONTNEED) {
-            k.mms.removeAreas(mm, first, last - first + 1);
+            k.mms.removeVmas(mm, first, last - first + 1);
         }
         k.calls.zap(mm, first, last, reason);
         finishIfDone(mm);

@@ -10,7 +10,7 @@ import dev.pagetwin.impl.swap.SwapMap;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import java.util.Arrays;
 
@@ -193,9 +193,9 @@ public final class RepCheck {
         if (PteCodec.isMigration(pte)) {
             return misreadMigration(PteCodec.migrationPfn(pte));
         }
-        boolean exists = PteCodec.swapType(pte) < k.geometry.areas()
+        boolean exists = PteCodec.swapType(pte) < k.geometry.devices()
                 && PteCodec.swapOffset(pte) >= 0
-                && PteCodec.swapOffset(pte) < k.geometry.areaSlots();
+                && PteCodec.swapOffset(pte) < k.geometry.slotsPerDevice();
         return exists ? "" : "the swap entry refers to a slot that does not exist";
     }
 
@@ -322,12 +322,14 @@ public final class RepCheck {
         if ((k.swap.free(slot) || k.swap.returning(slot)) && k.swap.data(slot) != 0) {
             throw new RepError("slot " + slot + ": is freed, but still has data");
         }
-        if (!k.swap.free(slot) && k.swap.areaOf(Ids.slot(slot)) == SwapArea.OFF) {
+        if (!k.swap.free(slot) && k.swap.deviceStateOf(Ids.slot(slot)) == SwapDeviceState.OFF) {
             throw new RepError("slot " + slot + ": is not free, but its swap device is off");
         }
     }
 
     private boolean mayReturn(@SlotNo int slot) {
-        return k.tuning.slotCache() && k.swap.areaOf(slot) == SwapArea.ON && !k.swap.any(SwapArea.LEAVING);
+        return k.tuning.slotCache()
+                && k.swap.deviceStateOf(slot) == SwapDeviceState.ON
+                && !k.swap.any(SwapDeviceState.LEAVING);
     }
 }

@@ -7,7 +7,7 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
 
 /**
@@ -21,14 +21,14 @@ public final class SwapMap {
 
     private static final int COUNT_MASK = 0x3f;
     private static final int HAS_CACHE = 0x40;
-    private static final SwapArea[] AREAS = SwapArea.values();
+    private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
     private final byte[] map;
     private final byte[] returning;
     private final byte[] data;
     private final @PfnNo int[] cache;
     private final Geometry geometry;
-    private final byte[] areas;
+    private final byte[] deviceStates;
 
     /** How many slots of each swap device are in the swap slot cache. */
     private final int[] returningIn;
@@ -38,10 +38,10 @@ public final class SwapMap {
 
     public SwapMap(Geometry geometry) {
         this.geometry = geometry;
-        areas = new byte[geometry.areas()];
-        returningIn = new int[geometry.areas()];
-        Arrays.fill(areas, (byte) SwapArea.ON.ordinal());
-        used = new int[geometry.areas()];
+        deviceStates = new byte[geometry.devices()];
+        returningIn = new int[geometry.devices()];
+        Arrays.fill(deviceStates, (byte) SwapDeviceState.ON.ordinal());
+        used = new int[geometry.devices()];
         int slots = geometry.slots();
         map = new byte[slots];
         returning = new byte[slots];
@@ -52,22 +52,22 @@ public final class SwapMap {
 
     // ---- the swap devices
 
-    public SwapArea area(int area) {
-        return AREAS[areas[area]];
+    public SwapDeviceState deviceState(int device) {
+        return DEVICE_STATES[deviceStates[device]];
     }
 
-    public void setArea(int area, SwapArea value) {
-        areas[area] = (byte) value.ordinal();
+    public void setDeviceState(int device, SwapDeviceState value) {
+        deviceStates[device] = (byte) value.ordinal();
     }
 
     /** The state of the slot's swap device. */
-    public SwapArea areaOf(@SlotNo int slot) {
-        return area(geometry.areaOf(slot));
+    public SwapDeviceState deviceStateOf(@SlotNo int slot) {
+        return deviceState(geometry.swapDeviceOf(slot));
     }
 
     /** Whether any swap device is in this state. */
-    public boolean any(SwapArea state) {
-        for (byte b : areas) {
+    public boolean any(SwapDeviceState state) {
+        for (byte b : deviceStates) {
             if (b == state.ordinal()) {
                 return true;
             }
@@ -76,23 +76,23 @@ public final class SwapMap {
     }
 
     /** Whether some slot of a swap device is not free. */
-    public boolean inUse(int area) {
-        return used[area] > 0;
+    public boolean inUse(int device) {
+        return used[device] > 0;
     }
 
     /** Whether no slot of a swap device is free. */
-    public boolean full(int area) {
-        return used[area] == geometry.areaSlots();
+    public boolean full(int device) {
+        return used[device] == geometry.slotsPerDevice();
     }
 
     private void putReturning(@SlotNo int slot, int value) {
-        returningIn[geometry.areaOf(slot)] += value - returning[slot];
+        returningIn[geometry.swapDeviceOf(slot)] += value - returning[slot];
         returning[slot] = (byte) value;
     }
 
     /** Whether some slot of a swap device is in the swap slot cache. */
-    public boolean anyReturning(int area) {
-        return returningIn[area] > 0;
+    public boolean anyReturning(int device) {
+        return returningIn[device] > 0;
     }
 
     /** Writes a {@code swap_map} byte and updates the usage counter. */
@@ -100,13 +100,13 @@ public final class SwapMap {
         int was = map[slot];
         map[slot] = (byte) value;
         if (was == 0 || value == 0) {
-            used[geometry.areaOf(slot)] += (value == 0 ? 0 : 1) - (was == 0 ? 0 : 1);
+            used[geometry.swapDeviceOf(slot)] += (value == 0 ? 0 : 1) - (was == 0 ? 0 : 1);
         }
     }
 
     /** Builds the swap entry for a slot. */
     public long entry(@SlotNo int slot, boolean exclusive) {
-        return PteCodec.swap(geometry.areaOf(slot), geometry.placeOf(slot), exclusive);
+        return PteCodec.swap(geometry.swapDeviceOf(slot), geometry.placeOf(slot), exclusive);
     }
 
     /** The slot of a swap entry. */
@@ -233,8 +233,8 @@ public final class SwapMap {
     }
 
     /** Accounts for {@code count} calls of {@link #take} on a swap device. */
-    public void taken(int area, int count) {
-        used[area] += count;
+    public void taken(int device, int count) {
+        used[device] += count;
     }
 
     /**
@@ -250,11 +250,11 @@ public final class SwapMap {
     }
 
     /** Accounts for {@code count} calls of {@link #leave} on a swap device. */
-    public void left(int area, int count, boolean returns) {
+    public void left(int device, int count, boolean returns) {
         if (returns) {
-            returningIn[area] += count;
+            returningIn[device] += count;
         } else {
-            used[area] -= count;
+            used[device] -= count;
         }
     }
 
@@ -265,7 +265,7 @@ public final class SwapMap {
         out.put(returning);
         out.put(data);
         out.put(cache);
-        out.put(areas);
+        out.put(deviceStates);
     }
 
     public void load(Snapshot.Reader in) {
@@ -273,7 +273,7 @@ public final class SwapMap {
         in.get(returning);
         in.get(data);
         in.get(cache);
-        in.get(areas);
+        in.get(deviceStates);
         count(map, used);
         count(returning, returningIn);
     }
@@ -283,7 +283,7 @@ public final class SwapMap {
         Arrays.fill(counted, 0);
         for (int slot = 0; slot < bytes.length; slot++) {
             if (bytes[slot] != 0) {
-                counted[geometry.areaOf(Ids.slot(slot))]++;
+                counted[geometry.swapDeviceOf(Ids.slot(slot))]++;
             }
         }
     }
@@ -299,10 +299,10 @@ public final class SwapMap {
     private String miscounted(byte[] bytes, int[] counts, String which) {
         int[] counted = new int[counts.length];
         count(bytes, counted);
-        for (int area = 0; area < counts.length; area++) {
-            if (counts[area] != counted[area]) {
-                return "swap device " + area + ": counts " + counts[area] + " slots that " + which + ", has "
-                        + counted[area];
+        for (int device = 0; device < counts.length; device++) {
+            if (counts[device] != counted[device]) {
+                return "swap device " + device + ": counts " + counts[device] + " slots that " + which + ", has "
+                        + counted[device];
             }
         }
         return "";
@@ -310,6 +310,6 @@ public final class SwapMap {
 
     /** Heap usage in bytes. */
     public long bytes() {
-        return map.length + returning.length + data.length + 4L * cache.length + areas.length + 8L * used.length;
+        return map.length + returning.length + data.length + 4L * cache.length + deviceStates.length + 8L * used.length;
     }
 }

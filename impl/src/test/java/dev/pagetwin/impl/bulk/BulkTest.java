@@ -188,7 +188,7 @@ class BulkTest {
             boolean mte,
             int page,
             int slot,
-            int area,
+            int device,
             int value) {
         static Numbers of(Geometry g, Random r, int most, boolean first) {
             int va = r.nextInt(3) == 0 ? 0 : r.nextInt(g.vas());
@@ -211,7 +211,7 @@ class BulkTest {
                     r.nextBoolean(),
                     page,
                     r.nextInt(g.slots()),
-                    r.nextInt(g.areas()),
+                    r.nextInt(g.devices()),
                     r.nextInt(16));
         }
 
@@ -231,7 +231,7 @@ class BulkTest {
             case SET_TAGS -> b.setTags(n.mm, n.va, n.len, n::tag);
             case SWAP_OUT -> b.swapOut(n.mm, n.va, n.len, n.slot);
             case SWAP_IN -> b.swapIn(n.mm, n.va, n.len, n.page);
-            case SWAPOFF -> b.swapoff(n.area, n.page);
+            case SWAPOFF -> b.swapoff(n.device, n.page);
         };
     }
 
@@ -246,7 +246,7 @@ class BulkTest {
             case SET_TAGS -> b.setTags(n.mm, n.va, n.len, n::tag);
             case SWAP_OUT -> b.swapOut(n.mm, n.va, n.len, n.slot);
             case SWAP_IN -> b.swapIn(n.mm, n.va, n.len, n.page);
-            case SWAPOFF -> b.swapoff(n.area, n.page);
+            case SWAPOFF -> b.swapoff(n.device, n.page);
         };
     }
 

@@ -162,14 +162,14 @@ final class StepByStep {
         }
     }
 
-    long swapoff(int area, int page) {
-        long answer = k.swapoff.swapoff(area);
+    long swapoff(int device, int page) {
+        long answer = k.swapoff.swapoff(device);
         if (answer != ResultCode.OK) {
             return answer;
         }
         for (int mm = 0; mm < g.mms(); mm++) {
             for (int va = 0; va < g.vas(); va++) {
-                if (view.pteSwap(mm, va) && g.areaOf(view.pteSlot(mm, va)) == area) {
+                if (view.pteSwap(mm, va) && g.swapDeviceOf(view.pteSlot(mm, va)) == device) {
                     int slot = view.pteSlot(mm, va);
                     bringIn(slot, page);
                     k.unuse.unuse(mm, va);
@@ -179,15 +179,15 @@ final class StepByStep {
         }
         for (int off = 0; off < g.offsets(); off++) {
             int slot = view.fileSlot(off);
-            if (slot != Ids.NO_SLOT && g.areaOf(slot) == area) {
+            if (slot != Ids.NO_SLOT && g.swapDeviceOf(slot) == device) {
                 bringIn(slot, page);
                 k.shmem.unuse(off);
                 freeSwap(slot);
             }
         }
-        for (int i = 0; i < g.areaSlots(); i++) {
-            freeSwap(g.firstSlot(area) + i);
+        for (int i = 0; i < g.slotsPerDevice(); i++) {
+            freeSwap(g.firstSlot(device) + i);
         }
-        return k.swapoff.finish(area);
+        return k.swapoff.finish(device);
     }
 }

@@ -213,7 +213,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everyAttributeOfAnAreaComesBack() {
+    void everyAttributeOfAVmaComesBack() {
         for (Prot prot : PROTS) {
             for (boolean mte : BOTH) {
                 byte flags = VmaFlags.of(prot, mte);

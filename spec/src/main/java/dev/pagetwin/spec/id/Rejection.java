@@ -21,7 +21,7 @@ public enum Rejection {
     /** A page of the range has no VMA, or the page has no PTE that maps it. */
     NOT_MAPPED,
     /** The pages of the range lie in different VMAs. */
-    NOT_ONE_AREA,
+    SPANS_VMAS,
     /** The addresses, frames or slots are not a naturally aligned range of the folio's size. */
     NOT_ALIGNED,
     /** The new range overlaps the old one. */
@@ -127,7 +127,7 @@ public enum Rejection {
     /** A swapoff is running on another swap device. */
     SWAPOFF_RUNNING,
     /** A swap device of higher priority has room. */
-    AREA_HAS_ROOM,
+    HIGHER_PRIORITY_DEVICE_HAS_ROOM,
     /** The slot is not free. */
     SLOT_IN_USE,
     /** The slot has no user. */

@@ -4,7 +4,7 @@ import dev.pagetwin.spec.Ledger;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 
 /** Any page that swapoff leaves on the device is lost. */
 final class DisabledSwapDeviceIsEmpty implements Invariant {
@@ -21,7 +21,7 @@ final class DisabledSwapDeviceIsEmpty implements Invariant {
     @Override
     public void judge(Machine m, Ledger ledger, Reach reach) {
         m.slots().forEach((id, slot) -> {
-            if (m.areaOf(id) == SwapArea.OFF) {
+            if (m.deviceStateOf(id) == SwapDeviceState.OFF) {
                 reach.expect(slot.state() == SlotState.FREE, id);
             }
         });

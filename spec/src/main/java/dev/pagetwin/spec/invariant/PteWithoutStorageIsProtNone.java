@@ -23,9 +23,9 @@ final class PteWithoutStorageIsProtNone implements Invariant {
         m.mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (pte instanceof Pte.Present entry && entry.waits()) {
-                        boolean area =
+                        boolean vma =
                                 !space.vmas().has(va) || space.vmas().at(va).mte();
-                        reach.expect(entry.prot() == Prot.NONE && entry.tagged() && area, mm, va);
+                        reach.expect(entry.prot() == Prot.NONE && entry.tagged() && vma, mm, va);
                     }
                 }));
     }

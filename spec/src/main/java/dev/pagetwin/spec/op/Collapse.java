@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
             NOT_MAPPED,
             NOT_ALIGNED,
             FILE_BACKED,
-            NOT_ONE_AREA,
+            SPANS_VMAS,
             NOT_PERMITTED,
             NOT_PRESENT,
             PMD_MAPPED,

@@ -5,7 +5,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Page;
@@ -113,8 +113,8 @@ final class Folios {
     /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
     static boolean roomBefore(Machine m, SlotId slot, int order) {
         for (SlotId before : m.bounds().slotIds().subList(0, slot.index())) {
-            boolean other = !m.bounds().areaOf(before).equals(m.bounds().areaOf(slot));
-            if (other && m.areaOf(before) == SwapArea.ON && allocates(m, before, order) == null) {
+            boolean other = !m.bounds().swapDeviceOf(before).equals(m.bounds().swapDeviceOf(slot));
+            if (other && m.deviceStateOf(before) == SwapDeviceState.ON && allocates(m, before, order) == null) {
                 return true;
             }
         }

@@ -4,7 +4,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
@@ -45,7 +45,7 @@ final class Guards {
     }
 
     /** A system call that makes a VMA begins, and no page of the range has one. */
-    static @Nullable Rejection areaBegins(Machine m, MmId mm, Va va, int len) {
+    static @Nullable Rejection mmapBegins(Machine m, MmId mm, Va va, int len) {
         Rejection no = callBegins(m, mm);
         if (no != null) {
             return no;
@@ -87,9 +87,13 @@ final class Guards {
 
     /** The same for each page of a folio of this order, from the slot on. */
     static @Nullable Rejection takesSlots(Machine m, @Nullable SlotId slot, int order) {
-        boolean on = slot == null ? m.areas().any(area -> area == SwapArea.ON) : m.areaOf(slot) == SwapArea.ON;
+        boolean on = slot == null
+                ? m.devices().any(state -> state == SwapDeviceState.ON)
+                : m.deviceStateOf(slot) == SwapDeviceState.ON;
         Rejection no = on ? Folios.allocates(m, slot, order) : Rejection.SWAP_NOT_ON;
-        return no == null && slot != null && Folios.roomBefore(m, slot, order) ? Rejection.AREA_HAS_ROOM : no;
+        return no == null && slot != null && Folios.roomBefore(m, slot, order)
+                ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
+                : no;
     }
 
     /** The page is in the swap cache, unlocked and not under writeback. */

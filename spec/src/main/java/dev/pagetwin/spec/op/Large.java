@@ -42,7 +42,7 @@ public final class Large {
         }
         for (int i = 1; i < 1 << order; i++) {
             if (!space.vmas().at(va.plus(i)).equals(space.vmas().at(va))) {
-                return NOT_ONE_AREA;
+                return SPANS_VMAS;
             }
         }
         return null;
@@ -65,7 +65,7 @@ public final class Large {
                 NOT_MAPPED,
                 NOT_ALIGNED,
                 FILE_BACKED,
-                NOT_ONE_AREA,
+                SPANS_VMAS,
                 NOT_PERMITTED,
                 POPULATED,
                 NOT_TAGGABLE,

@@ -39,7 +39,7 @@ public final class LargeSwapIn {
                 CACHED,
                 FILE_BACKED,
                 NOT_ALIGNED,
-                NOT_ONE_AREA,
+                SPANS_VMAS,
                 SLOT_UNUSED,
                 SLOT_CLAIMED,
                 NO_BYPASS,
@@ -86,7 +86,7 @@ public final class LargeSwapIn {
             }
             for (int i = 0; i < 1 << order; i++) {
                 if (!Objects.equals(vma, m.mm(mm).vmas().get(Va.of(first + i)))) {
-                    return NOT_ONE_AREA;
+                    return SPANS_VMAS;
                 }
             }
             return null;

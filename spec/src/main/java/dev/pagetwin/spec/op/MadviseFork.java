@@ -40,6 +40,6 @@ public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements
             Va page = va.plus(i);
             space = space.withVmas(space.vmas().with(page, space.vmas().at(page).advised(advice)));
         }
-        return Outcome.ok(PmdMappings.splitByArea(m.withMm(mm, space), mm, va, Guards.last(va, len)));
+        return Outcome.ok(PmdMappings.splitAtVmaBoundary(m.withMm(mm, space), mm, va, Guards.last(va, len)));
     }
 }

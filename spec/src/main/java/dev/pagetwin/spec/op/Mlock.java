@@ -41,6 +41,6 @@ public record Mlock(MmId mm, Va va, int len) implements Op {
             Va page = va.plus(i);
             space = space.withVmas(space.vmas().with(page, space.vmas().at(page).withLocked(value)));
         }
-        return PmdMappings.splitByArea(m.withMm(mm, space), mm, va, Guards.last(va, len));
+        return PmdMappings.splitAtVmaBoundary(m.withMm(mm, space), mm, va, Guards.last(va, len));
     }
 }

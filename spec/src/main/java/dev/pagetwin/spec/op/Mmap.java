@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Mmap(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.areaBegins(m, mm, va, len);
+        return Guards.mmapBegins(m, mm, va, len);
     }
 
     @Override

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(
         by = Actor.PROGRAM,
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, NOT_ONE_AREA, ALREADY_MAPPED, OVERLAPS},
+        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, SPANS_VMAS, ALREADY_MAPPED, OVERLAPS},
         call = "mremap",
         then = {Mremap.Clear.class, Mremap.Entry.class, Batch.Move.class, Zap.class, Batch.Zap.class})
 public record Mremap(
@@ -52,13 +52,13 @@ public record Mremap(
         if (to == null && size <= len) {
             return null;
         }
-        Vma area = m.mm(mm).vmas().at(va);
-        if (area.offset() != null && !m.bounds().inFile(area.offset(), size)) {
+        Vma vma = m.mm(mm).vmas().at(va);
+        if (vma.offset() != null && !m.bounds().inFile(vma.offset(), size)) {
             return OUT_OF_RANGE;
         }
         for (int i = 1; i < Math.min(len, size); i++) {
-            if (!m.mm(mm).vmas().at(va.plus(i)).equals(area.plus(i))) {
-                return NOT_ONE_AREA;
+            if (!m.mm(mm).vmas().at(va.plus(i)).equals(vma.plus(i))) {
+                return SPANS_VMAS;
             }
         }
         return to == null ? growGuard(m) : null;
@@ -86,7 +86,7 @@ public record Mremap(
             return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
         }
         return Outcome.ok(
-                withAreas(m, mm, va.plus(len), size - len, m.mm(mm).vmas().at(va), len));
+                withVmas(m, mm, va.plus(len), size - len, m.mm(mm).vmas().at(va), len));
     }
 
     /** Removes the VMAs of the destination and the tail; their PTEs are cleared next. */
@@ -121,17 +121,17 @@ public record Mremap(
         if (toClear(m, mm, call) != null) {
             return m.withCall(mm, call);
         }
-        Machine out = withAreas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), 0);
+        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), 0);
         return proceed(out, mm, call, call.from());
     }
 
     /** Maps {@code count} unpopulated pages that continue the VMA from its page {@code from}. */
-    private static Machine withAreas(Machine m, MmId mm, Va first, int count, Vma area, int from) {
+    private static Machine withVmas(Machine m, MmId mm, Va first, int count, Vma vma, int from) {
         Mm space = m.mm(mm);
         for (int i = 0; i < count; i++) {
             Va page = first.plus(i);
-            space = space.withVmas(space.vmas().with(page, area.plus(from + i)));
-            space = area.shared() ? space : space.withGhost(space.ghost().with(page, m.nothingStored()));
+            space = space.withVmas(space.vmas().with(page, vma.plus(from + i)));
+            space = vma.shared() ? space : space.withGhost(space.ghost().with(page, m.nothingStored()));
         }
         return m.withMm(mm, space);
     }

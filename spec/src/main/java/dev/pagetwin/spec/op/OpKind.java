@@ -240,7 +240,7 @@ public final class OpKind {
                 return b.offsetIds();
             }
             if (type() == SwapDeviceId.class) {
-                return b.areaIds();
+                return b.deviceIds();
             }
             throw new IllegalStateException("no ids for " + name());
         }

@@ -106,7 +106,15 @@ public final class Pageout {
     @Operation(
             story = "shmem page {page} goes to slot {slot}",
             weight = 5,
-            refuses = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, SWAP_NOT_ON, SLOT_IN_USE, AREA_HAS_ROOM, CANNOT_FAIL})
+            refuses = {
+                PAGE_FREE,
+                NOT_ISOLATED,
+                STILL_MAPPED,
+                SWAP_NOT_ON,
+                SLOT_IN_USE,
+                HIGHER_PRIORITY_DEVICE_HAS_ROOM,
+                CANNOT_FAIL
+            })
     public record Writepage(Pfn page, @Nullable SlotId slot, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

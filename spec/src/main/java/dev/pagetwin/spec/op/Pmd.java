@@ -41,7 +41,7 @@ public final class Pmd {
                 NOT_LARGE,
                 NOT_ALIGNED,
                 FILE_BACKED,
-                NOT_ONE_AREA,
+                SPANS_VMAS,
                 NOT_PERMITTED,
                 POPULATED,
                 NOT_TAGGABLE,

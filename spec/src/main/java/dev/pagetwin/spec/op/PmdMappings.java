@@ -42,14 +42,14 @@ final class PmdMappings {
     }
 
     /** A PMD mapping at an end of the range is split if its pages are not of one VMA any more. */
-    static Machine splitByArea(Machine m, MmId mm, Va first, Va last) {
+    static Machine splitAtVmaBoundary(Machine m, MmId mm, Va first, Va last) {
         Machine out = m;
         for (Va end : new Va[] {first, last}) {
-            long areas = m.mm(mm).pagesAt(end).stream()
+            long vmaCount = m.mm(mm).pagesAt(end).stream()
                     .map(m.mm(mm).vmas()::at)
                     .distinct()
                     .count();
-            out = areas > 1 ? split(out, mm, end) : out;
+            out = vmaCount > 1 ? split(out, mm, end) : out;
         }
         return out;
     }

@@ -45,7 +45,7 @@ public final class Reclaim {
                 SWAP_NOT_ON,
                 NOT_ALIGNED,
                 SLOT_IN_USE,
-                AREA_HAS_ROOM
+                HIGHER_PRIORITY_DEVICE_HAS_ROOM
             },
             provoked = "madvise(MADV_PAGEOUT), or memory.reclaim where the page is shared",
             then = {

@@ -7,7 +7,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Call.SwappingIn;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
@@ -47,7 +47,7 @@ public final class Shmem {
     public record Mmap(MmId mm, Va va, int len, Offset off, Prot prot, boolean mte) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.areaBegins(m, mm, va, len);
+            Rejection no = Guards.mmapBegins(m, mm, va, len);
             return no == null && !m.bounds().inFile(off, len) ? OUT_OF_RANGE : no;
         }
 
@@ -221,7 +221,7 @@ public final class Shmem {
         @Override
         public @Nullable Rejection guard(Machine m) {
             SlotId slot = m.file().swapped(off);
-            if (!m.anyLeaving() || (slot != null && m.areaOf(slot) != SwapArea.LEAVING)) {
+            if (!m.anyLeaving() || (slot != null && m.deviceStateOf(slot) != SwapDeviceState.LEAVING)) {
                 return SWAP_NOT_LEAVING;
             }
             return slot == null ? NOT_SWAPPED : Guards.takesCached(m, m.cachedAt(slot));

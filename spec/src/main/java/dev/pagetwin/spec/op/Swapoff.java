@@ -7,7 +7,7 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
         refuses = {SWAP_NOT_ON, SWAPOFF_RUNNING},
         call = "swapoff",
         then = {Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class})
-public record Swapoff(SwapDeviceId area) implements Op {
+public record Swapoff(SwapDeviceId device) implements Op {
     /** For the first swap device. */
     public Swapoff() {
         this(SwapDeviceId.FIRST);
@@ -32,7 +32,7 @@ public record Swapoff(SwapDeviceId area) implements Op {
 
     @Override
     public @Nullable Rejection guard(Machine m) {
-        if (m.areas().at(area) != SwapArea.ON) {
+        if (m.devices().at(device) != SwapDeviceState.ON) {
             return SWAP_NOT_ON;
         }
         return m.anyLeaving() ? SWAPOFF_RUNNING : null;
@@ -41,7 +41,7 @@ public record Swapoff(SwapDeviceId area) implements Op {
     @Override
     public Outcome step(Machine m) {
         Slot free = Slot.free(m.bounds().granules());
-        Machine out = m.withArea(area, SwapArea.LEAVING);
+        Machine out = m.withDeviceState(device, SwapDeviceState.LEAVING);
         for (var slot : m.bounds().slotIds()) {
             if (m.slot(slot).state() == SlotState.RETURNING) {
                 out = out.withSlot(slot, free);
@@ -55,7 +55,7 @@ public record Swapoff(SwapDeviceId area) implements Op {
             story = "swapoff ends",
             ends = Ends.WORK,
             refuses = {SWAP_NOT_LEAVING, SLOT_IN_USE})
-    public record Finish(SwapDeviceId area) implements Op {
+    public record Finish(SwapDeviceId device) implements Op {
         /** For the first swap device. */
         public Finish() {
             this(SwapDeviceId.FIRST);
@@ -63,15 +63,15 @@ public record Swapoff(SwapDeviceId area) implements Op {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            if (m.areas().at(area) != SwapArea.LEAVING) {
+            if (m.devices().at(device) != SwapDeviceState.LEAVING) {
                 return SWAP_NOT_LEAVING;
             }
-            return m.anySlotInUse(area) ? SLOT_IN_USE : null;
+            return m.anySlotInUse(device) ? SLOT_IN_USE : null;
         }
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.ok(m.withArea(area, SwapArea.OFF));
+            return Outcome.ok(m.withDeviceState(device, SwapDeviceState.OFF));
         }
     }
 
@@ -82,7 +82,7 @@ public record Swapoff(SwapDeviceId area) implements Op {
             ends = Ends.WORK,
             refuses = SWAP_NOT_LEAVING,
             impossible = "the signal would have to come between two PTEs")
-    public record Interrupt(SwapDeviceId area) implements Op {
+    public record Interrupt(SwapDeviceId device) implements Op {
         /** For the first swap device. */
         public Interrupt() {
             this(SwapDeviceId.FIRST);
@@ -90,12 +90,12 @@ public record Swapoff(SwapDeviceId area) implements Op {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return m.areas().at(area) == SwapArea.LEAVING ? null : SWAP_NOT_LEAVING;
+            return m.devices().at(device) == SwapDeviceState.LEAVING ? null : SWAP_NOT_LEAVING;
         }
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.failed(Errno.EINTR, m.withArea(area, SwapArea.ON));
+            return Outcome.failed(Errno.EINTR, m.withDeviceState(device, SwapDeviceState.ON));
         }
     }
 }

@@ -5,13 +5,13 @@ import static dev.pagetwin.spec.id.Rejection.*;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Enables a swap device ({@code swapon}). */
 @Operation(by = Actor.PROGRAM, story = "swap is enabled", ends = Ends.WORK, refuses = SWAP_NOT_OFF, call = "swapon")
-public record Swapon(SwapDeviceId area) implements Op {
+public record Swapon(SwapDeviceId device) implements Op {
     /** For the first swap device. */
     public Swapon() {
         this(SwapDeviceId.FIRST);
@@ -19,11 +19,11 @@ public record Swapon(SwapDeviceId area) implements Op {
 
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return m.areas().at(area) == SwapArea.OFF ? null : SWAP_NOT_OFF;
+        return m.devices().at(device) == SwapDeviceState.OFF ? null : SWAP_NOT_OFF;
     }
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.ok(m.withArea(area, SwapArea.ON));
+        return Outcome.ok(m.withDeviceState(device, SwapDeviceState.ON));
     }
 }

@@ -5,7 +5,7 @@ import static dev.pagetwin.spec.id.Rejection.*;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
@@ -45,7 +45,7 @@ public record Unuse(MmId mm, Va va) implements Op {
         if (entry == null) {
             return NOT_SWAPPED;
         }
-        if (m.areaOf(entry.slot()) != SwapArea.LEAVING) {
+        if (m.deviceStateOf(entry.slot()) != SwapDeviceState.LEAVING) {
             return SWAP_NOT_LEAVING;
         }
         Pfn page = m.cachedAt(entry.slot());

@@ -23,9 +23,9 @@ final class SwapDevicePresets {
     /** A method, to avoid a class initialisation cycle with {@link Presets}. */
     static List<Preset> tiny() {
         return List.of(new Preset(
-                "tiny-areas",
+                "tiny-devices",
                 "two swap devices, with swapoff of one",
-                new Bounds(1, 2, 2, 2, 1, 2, 1, SYNC_DIRECT).withAreas(2),
+                new Bounds(1, 2, 2, 2, 1, 2, 1, SYNC_DIRECT).withDevices(2),
                 frozen(
                         ALONE,
                         NO_MPROTECT,
@@ -43,12 +43,12 @@ final class SwapDevicePresets {
     /** For the random search. */
     static List<Preset> larger() {
         return List.of(new Preset(
-                "medium-areas",
+                "medium-devices",
                 "all operations, with three swap devices",
                 new Bounds(4, 4, 8, 6, 2, 4, 2, Profile.DEFAULT)
                         .withOffsets(2)
                         .withOrder(1)
-                        .withAreas(3),
+                        .withDevices(3),
                 Preset.MORE,
                 frozen()));
     }

@@ -86,7 +86,7 @@ class WitnessTest {
     private static final Tags SEVEN = Tags.of((byte) 7, (byte) 0);
 
     private static final Scenario BOOT = Scenario.boot();
-    private static final Scenario AREA = BOOT.then(new Mmap(A, V0, 1, Prot.RW, true));
+    private static final Scenario VMA = BOOT.then(new Mmap(A, V0, 1, Prot.RW, true));
     /** A page with data and tags. */
     private static final Scenario OWNER = BOOT.tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
 
@@ -232,17 +232,17 @@ class WitnessTest {
                 state(
                         "ZeroPageReadsZero",
                         "a tag was stored there",
-                        AREA.then(new ZeroPage.Fault(A, V0)),
+                        VMA.then(new ZeroPage.Fault(A, V0)),
                         m -> m.withGhost(A, V0, ghost -> ghost.withTags(SEVEN))),
                 state(
                         "NothingStoredNothingKept",
                         "a ghost without an entry",
-                        AREA,
+                        VMA,
                         m -> m.withGhost(A, V0, ghost -> ghost.withData(5))),
                 state(
                         "NothingStoredNothingKept",
                         "a ghost of tags without an entry",
-                        AREA,
+                        VMA,
                         m -> m.withGhost(A, V0, ghost -> ghost.withTags(SEVEN))));
     }
 
@@ -363,7 +363,7 @@ class WitnessTest {
                 state(
                         "WipeOnForkVmaIsPrivate",
                         "shared memory is to be wiped",
-                        AREA.then(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK)),
+                        VMA.then(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK)),
                         m -> m.withMm(
                                 A,
                                 m.mm(A)
@@ -417,7 +417,7 @@ class WitnessTest {
                         m -> m.withMm(A, m.mm(A).withoutPte(V1))),
                 state(
                         "LeafMapsOneFolio",
-                        "it maps two areas",
+                        "it maps two VMAs",
                         HUGE,
                         m -> m.withMm(
                                 A,
@@ -634,7 +634,7 @@ class WitnessTest {
                 m.folios(),
                 m.pages().with(page, m.page(page).withReserved(false)),
                 m.slots(),
-                m.areas());
+                m.devices());
     }
 
     private static List<Witness> stored() {
@@ -654,7 +654,7 @@ class WitnessTest {
                 state("PteWithoutStorageIsProtNone", "it is not tagged", WAITS, m -> m.withPte(A, V0, untaggedAt(m))),
                 state(
                         "PteWithoutStorageIsProtNone",
-                        "its area has no tags",
+                        "its VMA has no tags",
                         WAITS,
                         m -> m.withMm(
                                 A,

@@ -153,7 +153,7 @@ class AccessTest extends PathTest {
         Scenario plain = Scenario.boot().untagged(A, V0, P0);
         Scenario closed = plain.then(new Mprotect(A, V0, 1, Prot.RW, true));
         return List.of(
-                row(op, "the area is untagged", plain, Rejection.NOT_TAGGED),
+                row(op, "the VMA is untagged", plain, Rejection.NOT_TAGGED),
                 row(op, "PROT_MTE is asked for, and the entry not changed yet", closed, Rejection.NOT_TAGGED));
     }
 

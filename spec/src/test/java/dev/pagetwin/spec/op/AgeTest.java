@@ -203,7 +203,7 @@ class AgeTest extends PathTest {
                 row(new Age.Cold(B, V0, false), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(COLD, "A forks", owner().then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(COLD, "nothing mapped", boot(), Rejection.NOT_MAPPED),
-                row(COLD, "a shared area", file, Rejection.FILE_BACKED),
+                row(COLD, "a shared VMA", file, Rejection.FILE_BACKED),
                 row(COLD, "locked", owner().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(COLD, "one huge entry", huge, Rejection.PMD_MAPPED),
                 row(COLD, "a small folio", boot().tagged(A, V0, P0), Rejection.NOT_LARGE),

@@ -179,7 +179,7 @@ class BatchTest extends PathTest {
                 row(new Batch.Free(B, V0), "no process B", owner(), Rejection.NO_SUCH_MM),
                 row(FREE, "A forks", owner().then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(FREE, "nothing mapped", boot(), Rejection.NOT_MAPPED),
-                row(FREE, "a shared area", file, Rejection.FILE_BACKED),
+                row(FREE, "a shared VMA", file, Rejection.FILE_BACKED),
                 row(FREE, "locked", owner().then(new Mlock(A, V0, 2)), Rejection.MLOCKED),
                 row(FREE, "a small folio", small, Rejection.NOT_LARGE),
                 row(new Batch.Free(A, V1), "not the first page", owner(), Rejection.NOT_LARGE),

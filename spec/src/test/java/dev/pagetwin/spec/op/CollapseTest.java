@@ -123,13 +123,13 @@ class CollapseTest extends PathTest {
 
     @Override
     List<Row> refusals() {
-        Scenario area = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
+        Scenario vma = LargeTest.boot().then(new Mmap(A, V0, 2, Prot.RW, true));
         Scenario begun = one().then(BEGIN);
         List<Row> rows = new ArrayList<>(List.of(
                 row(new Collapse(B, V0, 1, P2, false), "no process B", one(), Rejection.NO_SUCH_MM),
                 row(BEGIN, "A collapses already", begun, Rejection.MMAP_LOCKED),
                 row(new Collapse(A, V2, 1, P2, false), "the range leaves A", one(), Rejection.OUT_OF_RANGE),
-                row(new Collapse(A, V1, 1, P2, false), "not aligned, and no area", one(), Rejection.NOT_MAPPED),
+                row(new Collapse(A, V1, 1, P2, false), "not aligned, and no VMA", one(), Rejection.NOT_MAPPED),
                 row(
                         new Collapse(A, V1, 1, P2, false),
                         "v1 is not aligned",
@@ -137,17 +137,17 @@ class CollapseTest extends PathTest {
                         Rejection.NOT_ALIGNED),
                 row(
                         BEGIN,
-                        "two areas, one closed",
+                        "two VMAs, one closed",
                         LargeTest.boot()
                                 .then(new Mmap(A, V0, 1, Prot.NONE, true))
                                 .then(new Mmap(A, V1, 1, Prot.RW, true)),
-                        Rejection.NOT_ONE_AREA),
+                        Rejection.SPANS_VMAS),
                 row(
                         BEGIN,
                         "closed, and empty",
                         LargeTest.boot().then(new Mmap(A, V0, 2, Prot.NONE, true)),
                         Rejection.NOT_PERMITTED),
-                row(BEGIN, "nothing there", area, Rejection.NOT_PRESENT),
+                row(BEGIN, "nothing there", vma, Rejection.NOT_PRESENT),
                 row(
                         BEGIN,
                         "v0 swapped, p1 locked",

@@ -172,12 +172,12 @@ class CowTest extends PathTest {
                 row(op, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(op, "A forks", OWNER.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(op, "A protects, and the entry is closed", opened, Rejection.MMAP_LOCKED),
-                row(op, "no area", Scenario.boot(), Rejection.NOT_MAPPED),
-                row(op, "the area is read-only", OWNER.protect(A, V0, Prot.RO, false), Rejection.NOT_PERMITTED),
-                row(op, "the area is closed, and so is the entry", closed, Rejection.NOT_PERMITTED),
+                row(op, "no VMA", Scenario.boot(), Rejection.NOT_MAPPED),
+                row(op, "the VMA is read-only", OWNER.protect(A, V0, Prot.RO, false), Rejection.NOT_PERMITTED),
+                row(op, "the VMA is closed, and so is the entry", closed, Rejection.NOT_PERMITTED),
                 row(
                         op,
-                        "swapped, in a read-only area",
+                        "swapped, in a read-only VMA",
                         OWNER.swapOut(A, V0, S0).protect(A, V0, Prot.RO, false),
                         Rejection.NOT_PERMITTED),
                 row(

@@ -23,7 +23,7 @@ class ExitTest extends PathTest {
     private static final Scenario SHARED = OWNER.fork(A, B);
 
     @Test
-    void takesTheAreasAtOnceAndTheProcessWithItsLastEntry() {
+    void takesTheVmasAtOnceAndTheProcessWithItsLastEntry() {
         Scenario leaving = SHARED.then(new Exit(B));
         assertThat(leaving.machine().mm(B).vmas().isEmpty()).isTrue();
         assertThat(leaving.machine().writeLocked(B)).isTrue();

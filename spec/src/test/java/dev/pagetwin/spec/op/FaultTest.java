@@ -28,7 +28,7 @@ class FaultTest extends PathTest {
 
     @Test
     void aWriteMapsAZeroedPageWritableAndDirty() {
-        Machine m = area(Prot.RW, true).then(WRITE).machine();
+        Machine m = vma(Prot.RW, true).then(WRITE).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
         assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, true));
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW);
@@ -36,25 +36,25 @@ class FaultTest extends PathTest {
 
     @Test
     void aReadMapsItReadOnlyAndClean() {
-        Machine m = area(Prot.RW, true).then(READ).machine();
+        Machine m = vma(Prot.RW, true).then(READ).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RO, true, false));
     }
 
     @Test
-    void anUntaggedAreaGetsAPageWithoutTags() {
-        Machine m = area(Prot.RW, false).then(WRITE).machine();
+    void anUntaggedVmaGetsAPageWithoutTags() {
+        Machine m = vma(Prot.RW, false).then(WRITE).machine();
         assertThat(m.page(P0).tagState()).isEqualTo(TagState.UNTAGGED);
         assertThat(m.mm(A).presentAt(V0).tagged()).isFalse();
     }
 
     @Test
     void withoutAFrameItFailsAndChangesNothing() {
-        Scenario s = area(Prot.RW, true);
+        Scenario s = vma(Prot.RW, true);
         assertThat(s.fails(new Fault(A, V0, true, null), Errno.ENOMEM).machine())
                 .isEqualTo(s.machine());
     }
 
-    private static Scenario area(Prot prot, boolean mte) {
+    private static Scenario vma(Prot prot, boolean mte) {
         return Scenario.boot().then(new Mmap(A, V0, 1, prot, mte));
     }
 
@@ -67,15 +67,15 @@ class FaultTest extends PathTest {
         return List.of(
                 row(new Fault(B, V0, true, P0), "no process B", boot, Rejection.NO_SUCH_MM),
                 row(WRITE, "A forks", empty.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
-                row(WRITE, "A unmaps, and has no area", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
-                row(WRITE, "no area", boot, Rejection.NOT_MAPPED),
-                row(WRITE, "the area is read-only", area(Prot.RO, true), Rejection.NOT_PERMITTED),
-                row(READ, "the area is closed", area(Prot.NONE, true), Rejection.NOT_PERMITTED),
-                row(WRITE, "the area is read-only, and p0 in use", emptyReadOnly, Rejection.NOT_PERMITTED),
+                row(WRITE, "A unmaps, and has no VMA", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
+                row(WRITE, "no VMA", boot, Rejection.NOT_MAPPED),
+                row(WRITE, "the VMA is read-only", vma(Prot.RO, true), Rejection.NOT_PERMITTED),
+                row(READ, "the VMA is closed", vma(Prot.NONE, true), Rejection.NOT_PERMITTED),
+                row(WRITE, "the VMA is read-only, and p0 in use", emptyReadOnly, Rejection.NOT_PERMITTED),
                 row(
                         WRITE,
-                        "populated, and the area is read-only",
-                        area(Prot.RO, true).then(READ),
+                        "populated, and the VMA is read-only",
+                        vma(Prot.RO, true).then(READ),
                         Rejection.NOT_PERMITTED),
                 row(WRITE, "the entry is present, and p0 in use", owner, Rejection.POPULATED),
                 row(new Fault(A, V0, true, P1), "the entry is present", owner, Rejection.POPULATED),

@@ -32,7 +32,7 @@ class ForkTest extends PathTest {
     private static final Op ENTRY_FAILS = new Fork.Entry(A, Alloc.FAILS);
 
     @Test
-    void theChildHasTheAreasAtOnceAndNothingStoredYet() {
+    void theChildHasTheVmasAtOnceAndNothingStoredYet() {
         Machine m = FORKING.machine();
 
         assertThat(m.mm(B).vmas()).isEqualTo(m.mm(A).vmas());

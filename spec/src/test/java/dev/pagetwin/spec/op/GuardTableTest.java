@@ -32,7 +32,7 @@ class GuardTableTest {
             new ReclaimTest(),
             new SwapCacheTest(),
             new SwapoffTest(),
-            new SwapAreasTest(),
+            new SwapDevicesTest(),
             new MlockTest(),
             new WillneedTest(),
             new BatchTest(),

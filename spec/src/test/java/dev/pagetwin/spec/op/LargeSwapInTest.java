@@ -103,7 +103,7 @@ class LargeSwapInTest extends PathTest {
                 row(READ, "A has no call", OUT, Rejection.NO_SUCH_CALL),
                 row(READ, "read already", read, Rejection.CACHED),
                 row(READ, "at v2, the slot is the second", faulting(moved, V2), Rejection.NOT_ALIGNED),
-                row(READ, "v1 has no area", faulting(moved, V0), Rejection.NOT_ONE_AREA),
+                row(READ, "v1 has no VMA", faulting(moved, V0), Rejection.SPANS_VMAS),
                 row(
                         READ,
                         "s1 has no user",

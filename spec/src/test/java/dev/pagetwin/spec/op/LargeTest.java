@@ -213,7 +213,7 @@ class LargeTest extends PathTest {
                 row(new Large.Fault(B, V0, 1, P0), "no process B", boot(), Rejection.NO_SUCH_MM),
                 row(FAULT, "A forks", owner().then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(new Large.Fault(A, V2, 1, P0), "the range leaves A", empty, Rejection.OUT_OF_RANGE),
-                row(new Large.Fault(A, V1, 1, P0), "not aligned, and v2 has no area", empty, Rejection.NOT_MAPPED),
+                row(new Large.Fault(A, V1, 1, P0), "not aligned, and v2 has no VMA", empty, Rejection.NOT_MAPPED),
                 row(
                         new Large.Fault(A, V1, 1, P0),
                         "v1 is not aligned",
@@ -221,9 +221,9 @@ class LargeTest extends PathTest {
                         Rejection.NOT_ALIGNED),
                 row(
                         FAULT,
-                        "two areas, the first read-only",
+                        "two VMAs, the first read-only",
                         boot().then(new Mmap(A, V0, 1, Prot.RO, true)).then(new Mmap(A, V1, 1, Prot.RW, true)),
-                        Rejection.NOT_ONE_AREA),
+                        Rejection.SPANS_VMAS),
                 row(
                         FAULT,
                         "read-only, and p0 in use",

@@ -98,8 +98,8 @@ class LazyFreeTest extends PathTest {
 
     @Test
     void nothingHappensWhereNothingIs() {
-        Scenario area = Scenario.boot().then(new Mmap(A, V0, 1, Prot.RW, true));
-        assertThat(area.then(MARK).machine()).isEqualTo(area.machine());
+        Scenario vma = Scenario.boot().then(new Mmap(A, V0, 1, Prot.RW, true));
+        assertThat(vma.then(MARK).machine()).isEqualTo(vma.machine());
     }
 
     @Test
@@ -148,7 +148,7 @@ class LazyFreeTest extends PathTest {
         return List.of(
                 row(new LazyFree.Mark(B, V0), "no process B", boot, Rejection.NO_SUCH_MM),
                 row(MARK, "A forks", OWNER.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
-                row(MARK, "no area", boot, Rejection.NOT_MAPPED),
+                row(MARK, "no VMA", boot, Rejection.NOT_MAPPED),
                 row(new LazyFree.Discard(B, V0, false), "no process B", MARKED, Rejection.NO_SUCH_MM),
                 row(DISCARD, "swapped out", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT),
                 row(DISCARD, "its tags are being cleared", clearing, Rejection.PTE_LOCKED),

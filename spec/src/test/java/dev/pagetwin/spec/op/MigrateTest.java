@@ -118,7 +118,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void mprotectMakesAMigrationEntryReadOnlyWhateverTheAreaPermits() {
+    void mprotectMakesAMigrationEntryReadOnlyWhateverTheVmaPermits() {
         Scenario opened = UNMAPPED.protect(A, V0, Prot.RW, false);
         assertThat(opened.machine().mm(A).migration(V0)).isEqualTo(new Pte.Migration(P0, Kind.READ_EXCLUSIVE, true));
         Scenario back = opened.migrateTo(P0, P1).then(REMAP).then(FINISH);
@@ -127,7 +127,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void anAreaClosedDuringMigrationIsRemappedClosed() {
+    void aVmaClosedDuringMigrationIsRemappedClosed() {
         Machine m = UNMAPPED.then(new Mprotect(A, V0, 1, Prot.NONE, false))
                 .then(REMAP)
                 .machine();
@@ -413,10 +413,10 @@ class MigrateTest extends PathTest {
                 row(REMAP, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(ZERO, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(ZERO, "present", ISOLATED, Rejection.NOT_MIGRATING),
-                row(ZERO, "the area is gone", UNMAPPED.then(new Munmap(A, V0, 1)), Rejection.NOT_MAPPED),
+                row(ZERO, "the VMA is gone", UNMAPPED.then(new Munmap(A, V0, 1)), Rejection.NOT_MAPPED),
                 row(ZERO, "the copy has not moved", COPIED, Rejection.NOT_MOVED),
                 row(ZERO, "the copy has moved", MOVED, Rejection.MOVED),
-                row(ZERO, "the area is locked", UNMAPPED.then(new Mlock(A, V0, 1)), Rejection.MLOCKED),
+                row(ZERO, "the VMA is locked", UNMAPPED.then(new Mlock(A, V0, 1)), Rejection.MLOCKED),
                 row(ZERO, "data", UNMAPPED, Rejection.DIFFERENT),
                 row(
                         ZERO,
@@ -430,10 +430,10 @@ class MigrateTest extends PathTest {
                         Rejection.TAGS_LOCKED),
                 row(REMAP, "present", ISOLATED, Rejection.NOT_MIGRATING),
                 row(REMAP, "swapped", OWNER.swapOut(A, V0, S0), Rejection.NOT_MIGRATING),
-                row(REMAP, "nothing there, and no area", Scenario.boot(), Rejection.NOT_MIGRATING),
+                row(REMAP, "nothing there, and no VMA", Scenario.boot(), Rejection.NOT_MIGRATING),
                 row(
                         REMAP,
-                        "the area is gone, and the copy has not moved",
+                        "the VMA is gone, and the copy has not moved",
                         COPIED.then(new Munmap(A, V0, 1)),
                         Rejection.NOT_MAPPED),
                 row(REMAP, "the copy has not moved", COPIED, Rejection.NOT_MOVED),

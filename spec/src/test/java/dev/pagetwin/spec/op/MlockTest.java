@@ -31,7 +31,7 @@ class MlockTest extends PathTest {
     }
 
     @Test
-    void anAreaStaysLockedUntilItIsUnlocked() {
+    void aVmaStaysLockedUntilItIsUnlocked() {
         assertThat(locked(OWNER, LOCK)).isTrue();
         assertThat(locked(LOCKED, new Mprotect(A, V0, 1, Prot.RO, true))).isTrue();
         assertThat(locked(LOCKED, new Munlock(A, V0, 1))).isFalse();
@@ -45,7 +45,7 @@ class MlockTest extends PathTest {
     }
 
     @Test
-    void aMovedAreaIsLockedWhereItIsNow() {
+    void aMovedVmaIsLockedWhereItIsNow() {
         Scenario moved = LOCKED.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.Entry(A, Alloc.OK));
         assertThat(moved.machine().mm(A).vmas().at(V2).locked()).isTrue();
         assertThat(moved.then(new Mmap(A, V0, 1, Prot.RW, true))

@@ -22,7 +22,7 @@ class MmapTest extends PathTest {
     private static final Scenario BOOT = Scenario.boot();
 
     @Test
-    void givesEachPageOfTheRangeAnAreaWithNothingStored() {
+    void givesEachPageOfTheRangeAVmaWithNothingStored() {
         Machine m = BOOT.then(new Mmap(A, V1, 2, Prot.RO, true)).machine();
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V1, V2);
@@ -32,7 +32,7 @@ class MmapTest extends PathTest {
     }
 
     @Test
-    void anAreaCanLieBesideAnother() {
+    void aVmaCanLieBesideAnother() {
         BOOT.then(new Mmap(A, V0, 1, Prot.RW, true)).then(new Mmap(A, V1, 2, Prot.NONE, false));
     }
 

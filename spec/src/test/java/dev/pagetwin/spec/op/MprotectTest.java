@@ -53,7 +53,7 @@ class MprotectTest extends PathTest {
     }
 
     @Test
-    void theAreasChangeAtOnceAndTheEntriesOneByOne() {
+    void theVmasChangeAtOnceAndTheEntriesOneByOne() {
         Scenario s = PLAIN.untagged(A, V1, P1).then(new Mprotect(A, V0, 2, Prot.RO, false));
         Scenario one = s.then(ENTRY_A);
         Scenario two = one.then(ENTRY_A);

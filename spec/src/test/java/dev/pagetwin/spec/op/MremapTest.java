@@ -52,7 +52,7 @@ class MremapTest extends PathTest {
     // ---- where it is
 
     @Test
-    void growingAddsAreasOfTheSameKindInWhichNothingIsStored() {
+    void growingAddsVmasOfTheSameKindInWhichNothingIsStored() {
         Machine m = OWNER.then(new Mremap(A, V0, 1, 3, null)).machine();
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V0, V1, V2);
@@ -115,7 +115,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void partOfAnAreaMovesAndTheRestStays() {
+    void partOfAVmaMovesAndTheRestStays() {
         Machine m = PAIR.then(new Mremap(A, V1, 1, 1, V2)).then(ENTRY).machine();
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V0, V2);
@@ -174,7 +174,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void anAreaWithNothingInItIsInNobodysWay() {
+    void aVmaWithNothingInItIsInNobodysWay() {
         Machine m = OWNER.then(new Mmap(A, V1, 1, Prot.RO, false)).then(MOVE).machine();
         assertThat(m.mm(A).call()).isEqualTo(new Moving(V0, 1, V1, 1).at(V0));
         assertThat(m.mm(A).vmas().at(V1)).isEqualTo(new Vma(Prot.RW, true));
@@ -216,7 +216,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void shrinkingInPlaceMayCutOffAnotherArea() {
+    void shrinkingInPlaceMayCutOffAnotherVma() {
         Scenario mixed = OWNER.then(new Mmap(A, V1, 1, Prot.RO, true));
         assertThat(mixed.then(new Mremap(A, V0, 2, 1, null))
                         .machine()
@@ -234,8 +234,8 @@ class MremapTest extends PathTest {
                 row(MOVE, "A moves already", MOVING, Rejection.MMAP_LOCKED),
                 row(new Mremap(A, V2, 2, 1, V0), "v3 is no page, v2 not mapped", OWNER, Rejection.OUT_OF_RANGE),
                 row(new Mremap(A, V1, 1, 1, V0), "nothing at v1, v0 taken", OWNER, Rejection.NOT_MAPPED),
-                row(new Mremap(A, V0, 2, 2, V1), "two areas, overlapping", mixed, Rejection.OVERLAPS),
-                row(new Mremap(A, V0, 2, 3, null), "two areas", mixed, Rejection.NOT_ONE_AREA),
+                row(new Mremap(A, V0, 2, 2, V1), "two VMAs, overlapping", mixed, Rejection.OVERLAPS),
+                row(new Mremap(A, V0, 2, 3, null), "two VMAs", mixed, Rejection.SPANS_VMAS),
                 row(new Mremap(A, V0, 1, 2, V2), "v3 is no page", OWNER, Rejection.OUT_OF_RANGE),
                 row(new Mremap(A, V1, 1, 3, null), "v3 is no page", mixed, Rejection.OUT_OF_RANGE),
                 row(new Mremap(A, V0, 1, 2, null), "v1 is in the way", mixed, Rejection.ALREADY_MAPPED),

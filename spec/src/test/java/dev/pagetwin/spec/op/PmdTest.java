@@ -43,9 +43,9 @@ class PmdTest extends PathTest {
 
     private static final Scenario BOOT = Scenario.from(Machine.boot(
             new Bounds(3, 4, 4, 2, 2, 16, 16, Scenario.SYNC).withOrder(1).withOffsets(2)));
-    private static final Scenario AREA = BOOT.then(new Mmap(A, V0, 2, Prot.RW, true));
+    private static final Scenario VMA = BOOT.then(new Mmap(A, V0, 2, Prot.RW, true));
     private static final Scenario HUGE_PAGE =
-            AREA.then(FAULT).store(A, V0, 3).stg(A, V0, 5).store(A, V1, 4).stg(A, V1, 6);
+            VMA.then(FAULT).store(A, V0, 3).stg(A, V0, 5).store(A, V1, 4).stg(A, V1, 6);
     private static final Scenario PLAIN =
             BOOT.then(new Mmap(A, V0, 2, Prot.RW, false)).then(FAULT);
     private static final Scenario SHARED = HUGE_PAGE.fork(A, B);
@@ -73,8 +73,8 @@ class PmdTest extends PathTest {
 
     @Test
     void withoutFramesItFailsAndChangesNothing() {
-        assertThat(AREA.fails(new Pmd.Fault(A, V0, null), Errno.ENOMEM).machine())
-                .isEqualTo(AREA.machine());
+        assertThat(VMA.fails(new Pmd.Fault(A, V0, null), Errno.ENOMEM).machine())
+                .isEqualTo(VMA.machine());
     }
 
     @Test
@@ -284,23 +284,23 @@ class PmdTest extends PathTest {
         return List.of(
                 row(new Pmd.Fault(B, V0, P0), "no process B", BOOT, Rejection.NO_SUCH_MM),
                 row(FAULT, "A has a call in flight", HUGE_PAGE.then(new Munmap(A, V0, 2)), Rejection.MMAP_LOCKED),
-                row(new Pmd.Fault(A, V3, P0), "v3 is the last page", AREA, Rejection.OUT_OF_RANGE),
-                row(FAULT, "v0 has no area, and no folio is large", Scenario.boot(), Rejection.NOT_LARGE),
-                row(FAULT, "v0 has no area", BOOT, Rejection.NOT_MAPPED),
+                row(new Pmd.Fault(A, V3, P0), "v3 is the last page", VMA, Rejection.OUT_OF_RANGE),
+                row(FAULT, "v0 has no VMA, and no folio is large", Scenario.boot(), Rejection.NOT_LARGE),
+                row(FAULT, "v0 has no VMA", BOOT, Rejection.NOT_MAPPED),
                 row(at1, "v1 is not aligned", BOOT.then(new Mmap(A, V1, 2, Prot.RO, true)), Rejection.NOT_ALIGNED),
                 row(
                         FAULT,
-                        "shared areas",
+                        "shared VMAs",
                         BOOT.then(new Shmem.Mmap(A, V0, 2, Offset.of(0), Prot.RW, true)),
                         Rejection.FILE_BACKED),
                 row(
                         FAULT,
                         "v1 is tagged, v0 is not",
                         BOOT.then(new Mmap(A, V0, 1, Prot.RW, false)).then(new Mmap(A, V1, 1, Prot.RW, true)),
-                        Rejection.NOT_ONE_AREA),
+                        Rejection.SPANS_VMAS),
                 row(FAULT, "read-only", BOOT.then(new Mmap(A, V0, 2, Prot.RO, true)), Rejection.NOT_PERMITTED),
                 row(FAULT, "mapped already, by p0", HUGE_PAGE, Rejection.POPULATED),
-                row(new Pmd.Fault(A, V0, P1), "p1 is not aligned", AREA, Rejection.NOT_ALIGNED),
+                row(new Pmd.Fault(A, V0, P1), "p1 is not aligned", VMA, Rejection.NOT_ALIGNED),
                 row(
                         new Pmd.Fault(A, V2, P0),
                         "p0 in use",
@@ -322,7 +322,7 @@ class PmdTest extends PathTest {
                 row(REMAP, "present", ISOLATED, Rejection.NOT_MIGRATING),
                 row(
                         REMAP,
-                        "the area is gone, and the copy has not moved",
+                        "the VMA is gone, and the copy has not moved",
                         MIGRATING.then(new Migrate.Copy(P0, P2)).then(new Munmap(A, V0, 2)),
                         Rejection.NOT_MAPPED),
                 row(REMAP, "the copy has not moved", MIGRATING.then(new Migrate.Copy(P0, P2)), Rejection.NOT_MOVED),
@@ -346,7 +346,7 @@ class PmdTest extends PathTest {
         return List.of(
                 row(new Pmd.Reuse(B, V0), "no process B", HUGE_PAGE, Rejection.NO_SUCH_MM),
                 row(REUSE, "A has a call in flight", SHARED.then(new Munmap(A, V0, 2)), Rejection.MMAP_LOCKED),
-                row(REUSE, "v0 has no area", BOOT, Rejection.NOT_MAPPED),
+                row(REUSE, "v0 has no VMA", BOOT, Rejection.NOT_MAPPED),
                 row(
                         REUSE,
                         "read-only, and two entries",
@@ -372,7 +372,7 @@ class PmdTest extends PathTest {
                 row(new Pageout.Unmap(A, V1), "not isolated", HUGE_PAGE, Rejection.PMD_MAPPED),
                 row(
                         new Migrate.Remap(A, V1),
-                        "the area is gone",
+                        "the VMA is gone",
                         MIGRATING.then(new Munmap(A, V0, 2)),
                         Rejection.PMD_MAPPED),
                 row(new ZeroPage.Remap(A, V1), "a huge migration entry", MIGRATING, Rejection.PMD_MAPPED),

@@ -23,7 +23,7 @@ class PtraceTest extends PathTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0).stg(A, V0, 6);
     private static final Scenario POKING = OWNER.then(POKE);
 
-    private static Scenario area(Prot prot, boolean mte) {
+    private static Scenario vma(Prot prot, boolean mte) {
         return Scenario.boot().then(new Mmap(A, V0, 1, prot, mte));
     }
 
@@ -78,19 +78,19 @@ class PtraceTest extends PathTest {
     @Override
     List<Row> refusals() {
         Scenario boot = Scenario.boot();
-        Scenario zero = area(Prot.RW, true).then(new ZeroPage.Fault(A, V0));
+        Scenario zero = vma(Prot.RW, true).then(new ZeroPage.Fault(A, V0));
         Scenario untagged = boot.untagged(A, V0, P0);
         return List.of(
                 row(new Ptrace.Peek(B, V0, 0), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(PEEK, "A forks", OWNER.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
-                row(PEEK, "no area", boot, Rejection.NOT_MAPPED),
-                row(PEEK, "nothing there", area(Prot.RW, true), Rejection.NOT_PRESENT),
+                row(PEEK, "no VMA", boot, Rejection.NOT_MAPPED),
+                row(PEEK, "nothing there", vma(Prot.RW, true), Rejection.NOT_PRESENT),
                 row(PEEK, "swapped out", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT),
-                row(PEEK, "an area without tags", untagged, Rejection.NOT_TAGGED),
+                row(PEEK, "a VMA without tags", untagged, Rejection.NOT_TAGGED),
                 row(new Ptrace.Poke(B, V0, 0, 7), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(POKE, "another poke", POKING, Rejection.MMAP_LOCKED),
-                row(POKE, "no area", boot, Rejection.NOT_MAPPED),
-                row(POKE, "nothing there", area(Prot.RW, true), Rejection.NOT_PRESENT),
+                row(POKE, "no VMA", boot, Rejection.NOT_MAPPED),
+                row(POKE, "nothing there", vma(Prot.RW, true), Rejection.NOT_PRESENT),
                 row(POKE, "the zero page", zero, Rejection.NOT_ACCESSIBLE),
                 row(POKE, "shared after fork", OWNER.fork(A, B), Rejection.NOT_ACCESSIBLE),
                 row(
@@ -98,7 +98,7 @@ class PtraceTest extends PathTest {
                         "closed, and without tags",
                         untagged.protect(A, V0, Prot.NONE, false),
                         Rejection.NOT_ACCESSIBLE),
-                row(POKE, "an area without tags", untagged, Rejection.NOT_TAGGED),
+                row(POKE, "a VMA without tags", untagged, Rejection.NOT_TAGGED),
                 row(new Ptrace.Finish(B), "no process B", POKING, Rejection.NO_SUCH_MM),
                 row(FINISH, "no poke", OWNER, Rejection.NO_SUCH_CALL),
                 row(FINISH, "another call", OWNER.then(new Fork(A, B)), Rejection.NO_SUCH_CALL),

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** munmap and madvise; mprotect refuses as they do. */
 class RangeCallsTest extends PathTest {
-    /** v0 populated, v1 with an area only, v2 nothing. */
+    /** v0 populated, v1 with a VMA only, v2 nothing. */
     private static final Scenario TWO = Scenario.boot().tagged(A, V0, P0).then(new Mmap(A, V1, 1, Prot.RW, true));
 
     /** v0 is of the file. */
@@ -37,7 +37,7 @@ class RangeCallsTest extends PathTest {
             .then(new Shmem.Mmap(A, V0, 1, Offset.of(0), Prot.RW, true));
 
     @Test
-    void munmapTakesTheAreasAtOnceAndLeavesTheEntriesToZap() {
+    void munmapTakesTheVmasAtOnceAndLeavesTheEntriesToZap() {
         Machine m = TWO.then(new Munmap(A, V0, 2)).machine();
 
         assertThat(m.mm(A).vmas().isEmpty()).isTrue();
@@ -55,7 +55,7 @@ class RangeCallsTest extends PathTest {
     }
 
     @Test
-    void dontneedKeepsTheAreas() {
+    void dontneedKeepsTheVmas() {
         Machine m = TWO.then(new Madvise(A, V0, 2, Advice.DONTNEED)).machine();
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V0, V1);
@@ -104,7 +104,7 @@ class RangeCallsTest extends PathTest {
     }
 
     @Test
-    void aChildFindsZeroesInAnAreaThatForkWipes() {
+    void aChildFindsZeroesInAVmaThatForkWipes() {
         Scenario s = TWO.stg(A, V0, 7).swapOut(A, V0, S0).then(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK));
         Machine m = s.fork(A, B).then(new Fault(B, V0, true, P0)).machine();
 
@@ -142,7 +142,7 @@ class RangeCallsTest extends PathTest {
                 row(first, "A swaps in", faulting, Rejection.MMAP_LOCKED),
                 row(first, "A copies for a write fault", copying, Rejection.MMAP_LOCKED),
                 row(beyond, "A forks, and out of range", forking, Rejection.MMAP_LOCKED),
-                row(beyond, "three pages in all, and no area at v2", TWO, Rejection.OUT_OF_RANGE),
-                row(all, "no area at v2", TWO, Rejection.NOT_MAPPED));
+                row(beyond, "three pages in all, and no VMA at v2", TWO, Rejection.OUT_OF_RANGE),
+                row(all, "no VMA at v2", TWO, Rejection.NOT_MAPPED));
     }
 }

@@ -53,9 +53,9 @@ class ShmemTest extends PathTest {
     private static final Op PUTBACK = new Pageout.Putback(P0);
 
     private static final Scenario BOOT = boot(Scenario.SYNC);
-    private static final Scenario AREA = BOOT.then(map(true));
+    private static final Scenario VMA = BOOT.then(map(true));
     private static final Scenario OWNER =
-            AREA.then(ADD).then(FAULT).store(A, V0, 5).stg(A, V0, 6);
+            VMA.then(ADD).then(FAULT).store(A, V0, 5).stg(A, V0, 6);
     /** A with tags, B without. */
     private static final Scenario BOTH = both(OWNER);
 
@@ -93,7 +93,7 @@ class ShmemTest extends PathTest {
     // ---- mapping
 
     @Test
-    void theAreaMapsTheFileFromAnOffsetOn() {
+    void theVmaMapsTheFileFromAnOffsetOn() {
         Machine m = BOOT.then(new Shmem.Mmap(A, V1, 2, O0, Prot.RO, true)).machine();
         assertThat(m.mm(A).vmas().at(V1)).isEqualTo(new Vma(Prot.RO, true, O0));
         assertThat(m.mm(A).vmas().at(V2)).isEqualTo(new Vma(Prot.RO, true, O1));
@@ -102,7 +102,7 @@ class ShmemTest extends PathTest {
 
     @Test
     void aHoleIsFilledWithAPageThatThePageCacheHolds() {
-        Machine m = AREA.then(ADD).machine();
+        Machine m = VMA.then(ADD).machine();
         assertThat(m.file().entries().at(O0)).isEqualTo(new FileEntry.Resident(P0));
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW);
         assertThat(m.page(P0)).isEqualTo(m.blank());
@@ -111,12 +111,12 @@ class ShmemTest extends PathTest {
 
     @Test
     void withoutAFrameAHoleStays() {
-        AREA.fails(new Shmem.Add(O0, null), Errno.ENOMEM);
+        VMA.fails(new Shmem.Add(O0, null), Errno.ENOMEM);
     }
 
     @Test
-    void aReadFaultMapsWhatTheAreaPermitsClean() {
-        Machine m = AREA.then(ADD).then(READ_FAULT).machine();
+    void aReadFaultMapsWhatTheVmaPermitsClean() {
+        Machine m = VMA.then(ADD).then(READ_FAULT).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, false));
         assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED));
     }
@@ -183,7 +183,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void anEntryWhoseAreaIsGoneIsStillTheFiles() {
+    void anEntryWhoseVmaIsGoneIsStillTheFiles() {
         OWNER.then(new Munmap(A, V0, 1))
                 .store(A, V0, 9)
                 .zapAll(A)
@@ -216,7 +216,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void mremapMovesASharedArea() {
+    void mremapMovesASharedVma() {
         Scenario moved = OWNER.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.Entry(A, Alloc.OK));
         assertThat(moved.machine().mm(A).vmas().at(V2)).isEqualTo(new Vma(Prot.RW, true, O0));
         moved.readsTag(A, V2, 6);
@@ -234,7 +234,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void aSharedAreaGrowsIntoTheFile() {
+    void aSharedVmaGrowsIntoTheFile() {
         Machine m = OWNER.then(new Mremap(A, V0, 1, 2, null)).machine();
         assertThat(m.mm(A).vmas().at(V1)).isEqualTo(new Vma(Prot.RW, true, O1));
     }
@@ -361,7 +361,7 @@ class ShmemTest extends PathTest {
 
     @Test
     void aPageThatNobodyMapsMigratesToo() {
-        Machine m = AREA.then(ADD)
+        Machine m = VMA.then(ADD)
                 .then(new Migrate.Isolate(P0))
                 .migrateTo(P0, P1)
                 .then(new Migrate.Finish(P0))
@@ -395,13 +395,13 @@ class ShmemTest extends PathTest {
                 row(map(true), "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(new Shmem.Mmap(A, V2, 2, O0, Prot.RW, true), "beyond the end", BOOT, Rejection.OUT_OF_RANGE),
                 row(two, "beyond the end of the file", BOOT, Rejection.OUT_OF_RANGE),
-                row(two, "beyond the end of the file, and mapped", AREA, Rejection.ALREADY_MAPPED),
-                row(map(true), "mapped", AREA, Rejection.ALREADY_MAPPED),
-                row(new Mremap(A, V0, 1, 3, null), "the file ends", AREA, Rejection.OUT_OF_RANGE),
+                row(two, "beyond the end of the file, and mapped", VMA, Rejection.ALREADY_MAPPED),
+                row(map(true), "mapped", VMA, Rejection.ALREADY_MAPPED),
+                row(new Mremap(A, V0, 1, 3, null), "the file ends", VMA, Rejection.OUT_OF_RANGE),
                 row(
                         new Mremap(A, V0, 2, 3, null),
                         "the second page maps the same again",
-                        AREA.then(new Shmem.Mmap(A, V1, 1, O0, Prot.RW, true)),
+                        VMA.then(new Shmem.Mmap(A, V1, 1, O0, Prot.RW, true)),
                         Rejection.OUT_OF_RANGE),
                 row(PUNCH, "reclaim has the page", ISOLATED, Rejection.FOLIO_LOCKED),
                 row(
@@ -412,28 +412,28 @@ class ShmemTest extends PathTest {
                 row(PUNCH, "A clears the page's tags", clearing, Rejection.PTE_LOCKED),
                 row(ADD, "a page is there, and p0 in use", OWNER, Rejection.POPULATED),
                 row(ADD, "a slot is there", SWAPPED, Rejection.POPULATED),
-                row(ADD, "p0 in use", AREA.tagged(A, V1, P0), Rejection.PAGE_IN_USE),
-                row(new Fault(A, V0, true, P1), "the area is shared", AREA, Rejection.FILE_BACKED),
-                row(new Fault(A, V0, true, P0), "the area is shared, and populated", OWNER, Rejection.FILE_BACKED),
-                row(new ZeroPage.Fault(A, V0), "the area is shared", AREA, Rejection.FILE_BACKED),
+                row(ADD, "p0 in use", VMA.tagged(A, V1, P0), Rejection.PAGE_IN_USE),
+                row(new Fault(A, V0, true, P1), "the VMA is shared", VMA, Rejection.FILE_BACKED),
+                row(new Fault(A, V0, true, P0), "the VMA is shared, and populated", OWNER, Rejection.FILE_BACKED),
+                row(new ZeroPage.Fault(A, V0), "the VMA is shared", VMA, Rejection.FILE_BACKED),
                 row(
                         new ZeroPage.Remap(A, V0),
                         "the file's page",
                         OWNER.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0)),
                         Rejection.FILE_BACKED),
-                row(new Ksm.Protect(A, V0, false), "the area is shared", OWNER, Rejection.FILE_BACKED),
-                row(new Ksm.Merge(A, V0, P1), "the area is shared", OWNER, Rejection.FILE_BACKED),
-                row(new Ksm.MergeZero(A, V0), "the area is shared", OWNER, Rejection.FILE_BACKED),
-                row(new Large.Fault(A, V0, 1, P0), "the area is shared", large, Rejection.FILE_BACKED),
-                row(new Collapse(A, V0, 1, P0, false), "the area is shared", large, Rejection.FILE_BACKED),
-                row(new Unshare.Reuse(A, V0), "the area is shared", OWNER, Rejection.FILE_BACKED),
-                row(new Unshare.Copy(A, V0, P1, false), "the area is shared", OWNER, Rejection.FILE_BACKED),
-                row(new LazyFree.Mark(A, V0), "the area is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Ksm.Protect(A, V0, false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Ksm.Merge(A, V0, P1), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Ksm.MergeZero(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Large.Fault(A, V0, 1, P0), "the VMA is shared", large, Rejection.FILE_BACKED),
+                row(new Collapse(A, V0, 1, P0, false), "the VMA is shared", large, Rejection.FILE_BACKED),
+                row(new Unshare.Reuse(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new Unshare.Copy(A, V0, P1, false), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
+                row(new LazyFree.Mark(A, V0), "the VMA is shared", OWNER, Rejection.FILE_BACKED),
                 row(new Reclaim.AddToSwap(P0, S0), "a page of the file", OWNER, Rejection.FILE_BACKED),
                 row(
                         new Reclaim.AddToSwap(P0, S0),
                         "a page of the file that nobody maps",
-                        AREA.then(ADD),
+                        VMA.then(ADD),
                         Rejection.FILE_BACKED));
     }
 
@@ -448,26 +448,26 @@ class ShmemTest extends PathTest {
         return List.of(
                 row(FAULT, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(FAULT, "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
-                row(FAULT, "no area", BOOT, Rejection.NOT_MAPPED),
-                row(FAULT, "the area is private", BOOT.tagged(A, V0, P0), Rejection.NOT_FILE_BACKED),
-                row(FAULT, "the area is closed", closed, Rejection.NOT_PERMITTED),
-                row(FAULT, "the area is read-only, and nothing there", readOnly, Rejection.NOT_PERMITTED),
+                row(FAULT, "no VMA", BOOT, Rejection.NOT_MAPPED),
+                row(FAULT, "the VMA is private", BOOT.tagged(A, V0, P0), Rejection.NOT_FILE_BACKED),
+                row(FAULT, "the VMA is closed", closed, Rejection.NOT_PERMITTED),
+                row(FAULT, "the VMA is read-only, and nothing there", readOnly, Rejection.NOT_PERMITTED),
                 row(FAULT, "mapped", OWNER, Rejection.POPULATED),
-                row(FAULT, "a hole", AREA, Rejection.NOT_RESIDENT),
+                row(FAULT, "a hole", VMA, Rejection.NOT_RESIDENT),
                 row(FAULT, "in swap", SWAPPED, Rejection.NOT_RESIDENT),
                 row(FAULT, "reclaim has the page", UNMAPPED, Rejection.FOLIO_LOCKED),
                 row(new Shmem.Fault(B, V2, false), "A clears the page's tags", clearing, Rejection.TAGS_LOCKED),
                 row(LOOKUP, "A is gone", dying, Rejection.NO_SUCH_MM),
                 row(LOOKUP, "A unmaps", OWNER.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
-                row(LOOKUP, "no area", BOOT, Rejection.NOT_MAPPED),
+                row(LOOKUP, "no VMA", BOOT, Rejection.NOT_MAPPED),
                 row(
                         LOOKUP,
-                        "the area is private, and swapped",
+                        "the VMA is private, and swapped",
                         BOOT.tagged(A, V0, P0).swapOut(A, V0, S0),
                         Rejection.NOT_FILE_BACKED),
-                row(LOOKUP, "the area is closed", closed, Rejection.NOT_PERMITTED),
+                row(LOOKUP, "the VMA is closed", closed, Rejection.NOT_PERMITTED),
                 row(LOOKUP, "a page is there", OWNER, Rejection.NOT_SWAPPED),
-                row(LOOKUP, "a hole", AREA, Rejection.NOT_SWAPPED));
+                row(LOOKUP, "a hole", VMA, Rejection.NOT_SWAPPED));
     }
 
     private static List<Row> swapIns() {

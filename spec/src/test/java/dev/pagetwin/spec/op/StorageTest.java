@@ -148,12 +148,12 @@ class StorageTest extends PathTest {
 
     @Test
     void aFolioOfTwoBlocksHasBothOrWaits() {
-        Scenario area = LARGE.then(new Mmap(A, V0, 4, Prot.RW, true));
-        Machine both = area.then(new Large.Fault(A, V0, 2, P4)).machine();
+        Scenario vma = LARGE.then(new Mmap(A, V0, 4, Prot.RW, true));
+        Machine both = vma.then(new Large.Fault(A, V0, 2, P4)).machine();
         assertThat(both.users(P10)).containsExactly(P4, P5);
         assertThat(both.users(P11)).containsExactly(P6, Pfn.of(7));
         Machine none =
-                area.untagged(B, V0, P11).then(new Large.Fault(A, V0, 2, P4)).machine();
+                vma.untagged(B, V0, P11).then(new Large.Fault(A, V0, 2, P4)).machine();
         assertThat(none.users(P10)).isEmpty();
         assertThat(none.mm(A).ptes().keys())
                 .allMatch(va -> none.mm(A).presentAt(va).waits());
@@ -319,7 +319,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aPageOfAnAreaWithoutTagsMovesAnywhere() {
+    void aPageOfAVmaWithoutTagsMovesAnywhere() {
         BOOT.untagged(A, V0, P2).migrateUnmap(A, V0).then(new Migrate.Copy(P2, P10));
     }
 
@@ -434,7 +434,7 @@ class StorageTest extends PathTest {
         rows.addAll(dataWhereTagsAre());
         Op peek = new Ptrace.Peek(A, V0, 0);
         rows.add(row(peek, "waits", WAITS, Rejection.NO_STORAGE));
-        rows.add(row(peek, "an area without tags", BOOT.untagged(A, V0, P2), Rejection.NOT_TAGGED));
+        rows.add(row(peek, "a VMA without tags", BOOT.untagged(A, V0, P2), Rejection.NOT_TAGGED));
         return rows;
     }
 
@@ -454,13 +454,13 @@ class StorageTest extends PathTest {
             }
         }
         for (Op op : List.of(MAP, RESERVE, EVACUATE)) {
-            rows.add(row(op, "no area", DATA, Rejection.NOT_MAPPED));
+            rows.add(row(op, "no VMA", DATA, Rejection.NOT_MAPPED));
             rows.add(row(op, "a huge entry that waits", huge, Rejection.PMD_MAPPED));
         }
         for (Op op : List.of(MAP, EVACUATE)) {
             rows.add(row(op, "nothing there", DATA.then(new Mmap(A, V0, 1, Prot.RW, true)), Rejection.NOT_WAITING));
             rows.add(row(op, "open", BOOT.tagged(A, V0, P2), Rejection.NOT_WAITING));
-            rows.add(row(op, "closed by the area", WAITS.protect(A, V0, Prot.NONE, false), Rejection.NOT_WAITING));
+            rows.add(row(op, "closed by the VMA", WAITS.protect(A, V0, Prot.NONE, false), Rejection.NOT_WAITING));
         }
         rows.add(row(MAP, "waits", WAITS, Rejection.NO_STORAGE));
         rows.add(row(MAP, "in the block", INSIDE, Rejection.NO_STORAGE));
@@ -518,23 +518,23 @@ class StorageTest extends PathTest {
     }
 
     private static List<Row> taggedAllocations() {
-        Scenario area = BOOT.then(new Mmap(A, V0, 1, Prot.RW, true));
-        Scenario areas = LARGE.then(new Mmap(A, V0, 4, Prot.RW, true));
+        Scenario vma = BOOT.then(new Mmap(A, V0, 1, Prot.RW, true));
+        Scenario vmas = LARGE.then(new Mmap(A, V0, 4, Prot.RW, true));
         Scenario owner = BOOT.tagged(A, V0, P2);
         Scenario shared = owner.fork(A, C);
         Pfn p8 = Pfn.of(8);
         Scenario readOnly = shared.then(new Reclaim.AddToSwap(P2, S0)).putback(P2);
         return List.of(
-                row(new Fault(A, V0, true, P10), "in the block", area, Rejection.NOT_TAGGABLE),
-                row(new Fault(A, V0, true, P0), "of no region", area, Rejection.NOT_TAGGABLE),
+                row(new Fault(A, V0, true, P10), "in the block", vma, Rejection.NOT_TAGGABLE),
+                row(new Fault(A, V0, true, P0), "of no region", vma, Rejection.NOT_TAGGABLE),
                 row(
                         new Fault(A, V0, true, P10),
                         "in the block, which holds data",
                         DATA.then(new Mmap(A, V0, 1, Prot.RW, true)),
                         Rejection.NOT_TAGGABLE),
-                row(new Large.Fault(A, V0, 2, p8), "p10 is in a block", areas, Rejection.NOT_TAGGABLE),
-                row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", areas, Rejection.NOT_TAGGABLE),
-                row(new Pmd.Fault(A, V0, p8), "p10 is in a block", areas, Rejection.NOT_TAGGABLE),
+                row(new Large.Fault(A, V0, 2, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
+                row(new Large.Fault(A, V0, 2, P0), "p0 is of no region", vmas, Rejection.NOT_TAGGABLE),
+                row(new Pmd.Fault(A, V0, p8), "p10 is in a block", vmas, Rejection.NOT_TAGGABLE),
                 row(new Cow.Copy(A, V0, P0, false), "of no region", shared, Rejection.NOT_TAGGABLE),
                 row(new Unshare.Copy(A, V0, P0, false), "of no region", shared, Rejection.NOT_TAGGABLE),
                 row(new Unshare.Copy(A, V0, P0, true), "of no region, and cached", readOnly, Rejection.NOT_TAGGABLE),
@@ -558,34 +558,34 @@ class StorageTest extends PathTest {
                 row(
                         new ZeroPage.Cow(A, V0, P0),
                         "of no region",
-                        area.then(new ZeroPage.Fault(A, V0)),
+                        vma.then(new ZeroPage.Fault(A, V0)),
                         Rejection.NOT_TAGGABLE),
                 row(
                         new Collapse(A, V0, 2, p8, false),
-                        "a tagged area",
-                        areas.then(new Fault(A, V0, true, P2)),
+                        "a tagged VMA",
+                        vmas.then(new Fault(A, V0, true, P2)),
                         Rejection.NOT_TAGGABLE),
                 row(
                         new Collapse(A, V0, 2, p8, false),
-                        "a tagged area, and the folio locked",
-                        areas.then(new Fault(A, V0, true, P2)).then(new Migrate.Isolate(P2)),
+                        "a tagged VMA, and the folio locked",
+                        vmas.then(new Fault(A, V0, true, P2)).then(new Migrate.Isolate(P2)),
                         Rejection.NOT_TAGGABLE));
     }
 
     private static List<Row> dataWhereTagsAre() {
         Scenario held = BOOT.tagged(B, V0, P2);
-        Scenario area = held.then(new Mmap(A, V0, 1, Prot.RW, false));
+        Scenario vma = held.then(new Mmap(A, V0, 1, Prot.RW, false));
         Scenario owner = held.untagged(A, V0, P3);
         Scenario shared = owner.fork(A, C);
         Scenario out = owner.swapOut(A, V0, S0);
-        Scenario areas = LARGE.tagged(B, V0, P2).then(new Mmap(A, V0, 4, Prot.RW, false));
+        Scenario vmas = LARGE.tagged(B, V0, P2).then(new Mmap(A, V0, 4, Prot.RW, false));
         Scenario file =
                 Scenario.from(Machine.boot(bounds(0).withOffsets(1))).fork(A, B).tagged(B, V0, P2);
         Pfn p8 = Pfn.of(8);
         return List.of(
-                held(new Fault(A, V0, true, P10), area),
-                held(new Large.Fault(A, V0, 2, p8), areas),
-                held(new Pmd.Fault(A, V0, p8), areas),
+                held(new Fault(A, V0, true, P10), vma),
+                held(new Large.Fault(A, V0, 2, p8), vmas),
+                held(new Pmd.Fault(A, V0, p8), vmas),
                 held(new Cow.Copy(A, V0, P10, false), shared),
                 held(new Unshare.Copy(A, V0, P10, false), shared),
                 held(new ForkCopy(A, P10), owner.then(new Pin(A, V0, true)).then(new Fork(A, C))),
@@ -594,8 +594,8 @@ class StorageTest extends PathTest {
                         new LargeSwapIn.Read(A, P10, 1, false),
                         largeOut(boot(1).fork(A, B).tagged(B, V0, P2), false)),
                 held(new Migrate.Copy(P3, P10), owner.migrateUnmap(A, V0)),
-                held(new ZeroPage.Cow(A, V0, P10), area.then(new ZeroPage.Fault(A, V0))),
-                held(new Collapse(A, V0, 2, p8, false), areas.then(new Fault(A, V0, true, P4))),
+                held(new ZeroPage.Cow(A, V0, P10), vma.then(new ZeroPage.Fault(A, V0))),
+                held(new Collapse(A, V0, 2, p8, false), vmas.then(new Fault(A, V0, true, P4))),
                 held(new Readahead(S0, P10), out),
                 held(new Willneed(A, V0, P10), out),
                 held(new Shmem.Add(Offset.of(0), P10), file));

@@ -90,7 +90,7 @@ class SwapInTest extends PathTest {
     }
 
     @Test
-    void mapOfARecordlessPageInATaggedAreaClearsItsTags() {
+    void mapOfARecordlessPageInATaggedVmaClearsItsTags() {
         Scenario s = Scenario.boot().untagged(A, V0, P0).swapOut(A, V0, S0).protect(A, V0, Prot.RW, true);
         assertThat(s.swapIn(A, V0, P1).readsTag(A, V0, 0).machine().page(P1).tagState())
                 .isEqualTo(TagState.TAGGED);
@@ -159,11 +159,11 @@ class SwapInTest extends PathTest {
         return List.of(
                 row(new SwapIn.Lookup(B, V0), "no process B", SWAPPED, Rejection.NO_SUCH_MM),
                 row(LOOKUP, "A looks up already", LOOKED, Rejection.MMAP_LOCKED),
-                row(LOOKUP, "no area", Scenario.boot(), Rejection.NOT_MAPPED),
-                row(LOOKUP, "the area is closed", SWAPPED.protect(A, V0, Prot.NONE, false), Rejection.NOT_PERMITTED),
+                row(LOOKUP, "no VMA", Scenario.boot(), Rejection.NOT_MAPPED),
+                row(LOOKUP, "the VMA is closed", SWAPPED.protect(A, V0, Prot.NONE, false), Rejection.NOT_PERMITTED),
                 row(
                         LOOKUP,
-                        "the area is closed, and the entry present",
+                        "the VMA is closed, and the entry present",
                         OWNER.protect(A, V0, Prot.NONE, false),
                         Rejection.NOT_PERMITTED),
                 row(LOOKUP, "present", OWNER, Rejection.NOT_SWAPPED),

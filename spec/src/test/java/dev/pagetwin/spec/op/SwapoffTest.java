@@ -16,7 +16,7 @@ import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.op.Op.Alloc;
 import dev.pagetwin.spec.state.Pte;
@@ -46,13 +46,14 @@ class SwapoffTest extends PathTest {
         assertThat(returning.machine().slot(S0).state()).isEqualTo(SlotState.RETURNING);
 
         Machine m = returning.then(new Swapoff()).machine();
-        assertThat(m.areas().at(SwapDeviceId.FIRST)).isEqualTo(SwapArea.LEAVING);
+        assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.LEAVING);
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2));
     }
 
     @Test
     void swapoffLeavesWhatIsInUse() {
-        assertThat(LEAVING.machine()).isEqualTo(SWAPPED.machine().withArea(SwapDeviceId.FIRST, SwapArea.LEAVING));
+        assertThat(LEAVING.machine())
+                .isEqualTo(SWAPPED.machine().withDeviceState(SwapDeviceId.FIRST, SwapDeviceState.LEAVING));
     }
 
     @Test
@@ -65,7 +66,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void unuseOfAClosedAreaMapsAClosedEntryWithItsTagsBack() {
+    void unuseOfAClosedVmaMapsAClosedEntryWithItsTagsBack() {
         Machine m = SWAPPED.protect(A, V0, Prot.NONE, false)
                 .then(new Swapoff())
                 .then(new Readahead(S0, P1))
@@ -82,19 +83,19 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void finishTurnsAnEmptyAreaOff() {
+    void finishTurnsAnEmptyDeviceOff() {
         Machine m = AHEAD.then(UNUSE).then(new FreeSwap(P1)).then(FINISH).machine();
-        assertThat(m.areas().at(SwapDeviceId.FIRST)).isEqualTo(SwapArea.OFF);
+        assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.OFF);
     }
 
     @Test
-    void interruptTurnsTheAreaOnAgainWithWhatIsLeft() {
+    void interruptTurnsTheDeviceOnAgainWithWhatIsLeft() {
         Machine m = LEAVING.fails(INTERRUPT, Errno.EINTR).machine();
         assertThat(m).isEqualTo(SWAPPED.machine());
     }
 
     @Test
-    void swaponTurnsTheAreaOn() {
+    void swaponTurnsTheDeviceOn() {
         Machine m = OWNER.then(new Swapoff()).then(FINISH).then(new Swapon()).machine();
         assertThat(m).isEqualTo(OWNER.machine());
     }

@@ -48,7 +48,7 @@ class UnshareTest extends PathTest {
     }
 
     @Test
-    void aReadOnlyAreaIsUnsharedToo() {
+    void aReadOnlyVmaIsUnsharedToo() {
         SHARED.protect(A, V0, Prot.RO, false).then(COPY).then(new Cow.Map(A)).then(new Pin(A, V0, false));
     }
 
@@ -70,7 +70,7 @@ class UnshareTest extends PathTest {
         for (Op op : List.of(REUSE, COPY, COPY_BUSY)) {
             rows.add(row(op, "A is gone", SHARED.then(new Exit(A)).zapAll(A), Rejection.NO_SUCH_MM));
             rows.add(row(op, "A forks", OWNER.then(new Fork(A, B)), Rejection.MMAP_LOCKED));
-            rows.add(row(op, "no area", Scenario.boot(), Rejection.NOT_MAPPED));
+            rows.add(row(op, "no VMA", Scenario.boot(), Rejection.NOT_MAPPED));
             rows.add(row(op, "swapped", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT));
             rows.add(row(op, "the entry is writable, and the page exclusive", OWNER, Rejection.NOT_ACCESSIBLE));
             rows.add(row(op, "the entry is closed", SHARED.protect(A, V0, Prot.NONE, false), Rejection.NOT_ACCESSIBLE));

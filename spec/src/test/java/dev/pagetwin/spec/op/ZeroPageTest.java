@@ -27,12 +27,12 @@ class ZeroPageTest extends PathTest {
     private static final Op READ = new ZeroPage.Fault(A, V0);
     private static final Op WRITE = new ZeroPage.Cow(A, V0, P0);
 
-    private static Scenario area(Prot prot, boolean mte) {
+    private static Scenario vma(Prot prot, boolean mte) {
         return Scenario.boot().then(new Mmap(A, V0, 1, prot, mte));
     }
 
     private static Scenario zero(boolean mte) {
-        return area(Prot.RW, mte).then(READ);
+        return vma(Prot.RW, mte).then(READ);
     }
 
     @Test
@@ -56,7 +56,7 @@ class ZeroPageTest extends PathTest {
     }
 
     @Test
-    void aWriteGetsAPageWithZeroTagsInATaggedArea() {
+    void aWriteGetsAPageWithZeroTagsInATaggedVma() {
         Machine m = zero(true).then(WRITE).machine();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, true));
         assertThat(m.page(P0)).isEqualTo(new Page(0, Tags.zero(2), TagState.TAGGED, true));
@@ -107,22 +107,22 @@ class ZeroPageTest extends PathTest {
         Scenario busy = boot.tagged(A, V1, P0);
         return List.of(
                 row(new ZeroPage.Fault(B, V0), "no process B", boot, Rejection.NO_SUCH_MM),
-                row(READ, "A unmaps, and has no area", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
-                row(READ, "no area", boot, Rejection.NOT_MAPPED),
-                row(READ, "the area is closed", area(Prot.NONE, true), Rejection.NOT_PERMITTED),
+                row(READ, "A unmaps, and has no VMA", owner.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
+                row(READ, "no VMA", boot, Rejection.NOT_MAPPED),
+                row(READ, "the VMA is closed", vma(Prot.NONE, true), Rejection.NOT_PERMITTED),
                 row(
                         READ,
-                        "the area was closed with its page",
+                        "the VMA was closed with its page",
                         owner.protect(A, V0, Prot.NONE, false),
                         Rejection.NOT_PERMITTED),
                 row(READ, "a page is there", owner, Rejection.POPULATED),
                 row(READ, "the zero page is there", zero(true), Rejection.POPULATED),
                 row(READ, "the page is swapped out", owner.swapOut(A, V0, S0), Rejection.POPULATED),
                 row(new ZeroPage.Cow(B, V0, P0), "no process B", boot, Rejection.NO_SUCH_MM),
-                row(WRITE, "A unmaps, and has no area", zero(true).then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
-                row(WRITE, "no area", boot, Rejection.NOT_MAPPED),
-                row(WRITE, "the area is read-only", area(Prot.RO, true), Rejection.NOT_PERMITTED),
-                row(WRITE, "nothing is there", area(Prot.RW, true), Rejection.NOT_ZERO_PAGE),
+                row(WRITE, "A unmaps, and has no VMA", zero(true).then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
+                row(WRITE, "no VMA", boot, Rejection.NOT_MAPPED),
+                row(WRITE, "the VMA is read-only", vma(Prot.RO, true), Rejection.NOT_PERMITTED),
+                row(WRITE, "nothing is there", vma(Prot.RW, true), Rejection.NOT_ZERO_PAGE),
                 row(WRITE, "a page is there, and p0 in use", owner, Rejection.NOT_ZERO_PAGE),
                 row(
                         WRITE,

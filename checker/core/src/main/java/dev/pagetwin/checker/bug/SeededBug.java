@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A bug that the checker must detect: injected into the reference implementation, or present in a patch series.
  *
  * @param id the name of the bug and of its counterexample file
- * @param area the subdirectory of {@code counterexamples} that holds the file
+ * @param category the subdirectory of {@code counterexamples} that holds the file
  * @param preset the preset (model size and enabled operations) in which a search finds the bug
  * @param compare whether the counterexample compares full states or only operation results
  * @param property the invariant or monitor that it must violate, or {@link #AGREEMENT} if any divergence counts
@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param design the buggy design; a variant of the reference has the reference's name
  */
 public record SeededBug(
-        String id, String area, String preset, Compare compare, String property, String origin, Design design) {
+        String id, String category, String preset, Compare compare, String property, String origin, Design design) {
 
     /** The property checked first at each step: specification and implementation have equal results and states. */
     public static final String AGREEMENT = "Agreement";
@@ -36,7 +36,7 @@ public record SeededBug(
 
     /** Returns this bug with a different design. */
     public SeededBug of(Design other) {
-        return new SeededBug(id, area, preset, compare, property, origin, other);
+        return new SeededBug(id, category, preset, compare, property, origin, other);
     }
 
     /** Whether the divergence reproduces this bug. */
@@ -46,7 +46,7 @@ public record SeededBug(
 
     /** The path of the committed counterexample. */
     public Path file() {
-        return Counterexamples.directory().resolve(area).resolve(id + Counterexamples.ENDING);
+        return Counterexamples.directory().resolve(category).resolve(id + Counterexamples.ENDING);
     }
 
     /** The title of the committed counterexample, or the id with spaces if there is none. */

@@ -30,7 +30,7 @@ final class Parser {
             "data",
             "offsets",
             "order",
-            "areas",
+            "devices",
             "cont",
             "ratio",
             "regions");
@@ -133,19 +133,19 @@ final class Parser {
         }
         sizes.add(words.hasKey("offsets") ? words.value(SIZES, sizes.size()).number(1, MOST_OFFSETS) : 0);
         sizes.add(words.hasKey("order") ? words.value(SIZES, sizes.size()).number(1, mostOrder(sizes)) : 0);
-        sizes.add(words.hasKey("areas") ? areas(words.value(SIZES, sizes.size()), sizes) : 1);
+        sizes.add(words.hasKey("devices") ? devices(words.value(SIZES, sizes.size()), sizes) : 1);
         sizes.add(words.hasKey("cont") ? cont(words.value(SIZES, sizes.size())) : 0);
         return sizes;
     }
 
     /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
-    private static int areas(Word word, List<Integer> sizes) throws CexException {
+    private static int devices(Word word, List<Integer> sizes) throws CexException {
         int slots = sizes.get(SIZES.indexOf("slots"));
-        int areas = word.number(2, Math.min(slots, 29));
-        if (slots % (areas << sizes.get(SIZES.indexOf("order"))) != 0) {
+        int devices = word.number(2, Math.min(slots, 29));
+        if (slots % (devices << sizes.get(SIZES.indexOf("order"))) != 0) {
             throw word.not("a number of swap devices that divides " + slots + " slots evenly");
         }
-        return areas;
+        return devices;
     }
 
     private static int cont(Word word) throws CexException {
@@ -165,7 +165,7 @@ final class Parser {
         return new Bounds(n.get(0), n.get(1), n.get(2), n.get(3), n.get(4), n.get(5), n.get(6), profile)
                 .withOffsets(n.get(7))
                 .withOrder(n.get(8))
-                .withAreas(n.get(9))
+                .withDevices(n.get(9))
                 .withCont(n.get(10));
     }
 

@@ -58,7 +58,7 @@ final class Printer {
                 + b.granules() + " tags=" + b.tags() + " data=" + b.data()
                 + (b.offsets() > 0 ? " offsets=" + b.offsets() : "")
                 + (b.order() == 0 ? "" : " order=" + b.order())
-                + (b.areas() == 1 ? "" : " areas=" + b.areas())
+                + (b.devices() == 1 ? "" : " devices=" + b.devices())
                 + (b.cont() == 0 ? "" : " cont=" + b.cont())
                 + (b.regions().isEmpty()
                         ? ""

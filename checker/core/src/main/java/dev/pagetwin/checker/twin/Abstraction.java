@@ -178,7 +178,7 @@ final class Abstraction {
                 IdMap.of(spec.bounds().pfns(), id -> isHead(window.n(id)) ? folio(window.n(id)) : null),
                 IdMap.of(spec.bounds().pfns(), id -> page(id, spec)),
                 IdMap.of(spec.bounds().slotIds(), id -> slot(id, spec)),
-                IdMap.of(spec.bounds().areaIds(), id -> view.area(window.n(id))));
+                IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(window.n(id))));
     }
 
     /** The implementation's reference counts and leaked saved tags. */
@@ -291,8 +291,8 @@ final class Abstraction {
                 return false;
             }
         }
-        for (SwapDeviceId id : spec.bounds().areaIds()) {
-            if (spec.areas().at(id) != view.area(window.n(id))) {
+        for (SwapDeviceId id : spec.bounds().deviceIds()) {
+            if (spec.devices().at(id) != view.deviceState(window.n(id))) {
                 return false;
             }
         }

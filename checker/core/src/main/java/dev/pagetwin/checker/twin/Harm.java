@@ -66,13 +66,13 @@ public record Harm(String property, String words) {
                 return told(invariant.name(), invariant.risk(), reach);
             }
         }
-        Harm area = area(before, due, after);
-        Harm stored = area == null ? unwritten(due, after) : area;
+        Harm device = device(before, due, after);
+        Harm stored = device == null ? unwritten(due, after) : device;
         return stored == null && alike ? frame(due, after) : stored;
     }
 
     /** Finds a mapping whose attributes differ from those requested. */
-    private static @Nullable Harm area(Machine before, Machine due, Machine after) {
+    private static @Nullable Harm device(Machine before, Machine due, Machine after) {
         for (MmId id : after.mms().keys()) {
             Mm is = after.mm(id);
             Mm should = due.mms().has(id) ? due.mm(id) : is;

@@ -12,11 +12,11 @@ import java.util.SplittableRandom;
  * @param mms extra address spaces
  * @param vas extra virtual pages below the window in each address space
  * @param frames extra page frames
- * @param areas extra swap devices, capped by the swap entry's type field
+ * @param devices extra swap devices, capped by the swap entry's type field
  * @param slots extra slots per swap device
  * @param offsets extra shmem pages below the window, if there is a shmem file
  */
-public record SpareCapacity(int mms, int vas, int frames, int areas, int slots, int offsets) {
+public record SpareCapacity(int mms, int vas, int frames, int devices, int slots, int offsets) {
 
     /** A window of this size, placed by the seed. */
     public Window window(Bounds b, long seed) {
@@ -31,24 +31,24 @@ public record SpareCapacity(int mms, int vas, int frames, int areas, int slots, 
         int va = up(vas, Math.max(folio, b.contPtes()));
         int offset = b.offsets() == 0 ? 0 : offsets;
         boolean whole = b.slots() % folio == 0;
-        int others = whole ? Math.min(areas, Geometry.MOST_AREAS - b.areas()) : 0;
-        int places = b.slots() / b.areas();
-        int areaSlots = up(slots, folio) + places;
-        int area = random.nextInt(others + 1);
-        int place = whole ? folio * random.nextInt(up(slots, folio) / folio + 1) : areaSlots - places;
+        int others = whole ? Math.min(devices, Geometry.MOST_DEVICES - b.devices()) : 0;
+        int places = b.slots() / b.devices();
+        int slotsPerDevice = up(slots, folio) + places;
+        int device = random.nextInt(others + 1);
+        int place = whole ? folio * random.nextInt(up(slots, folio) / folio + 1) : slotsPerDevice - places;
         Geometry geometry = new Geometry(
                 mms + b.mms(),
                 va + b.vas(),
                 otherFrames + b.pages(),
-                (others + b.areas()) * areaSlots,
+                (others + b.devices()) * slotsPerDevice,
                 b.granules(),
                 offset + b.offsets(),
                 b.order(),
-                others + b.areas(),
+                others + b.devices(),
                 Math.max(1, b.cont()),
                 Window.regions(b.regions(), frame),
-                new ControlGroup(mm, b.mms(), area, b.areas(), place, places));
-        return new Window(b, geometry, mm, va, frame, area, place, offset);
+                new ControlGroup(mm, b.mms(), device, b.devices(), place, places));
+        return new Window(b, geometry, mm, va, frame, device, place, offset);
     }
 
     /** The alignment of the window's first PFN, in pages. */

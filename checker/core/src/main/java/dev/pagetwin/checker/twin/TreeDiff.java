@@ -20,7 +20,7 @@ public final class TreeDiff {
             Map.entry("folios", "folio"),
             Map.entry("pages", "page"),
             Map.entry("slots", "slot"),
-            Map.entry("areas", "swap device"),
+            Map.entry("devices", "swap device"),
             Map.entry("entries", "offset"),
             Map.entry("references", "refcount of"),
             Map.entry("mappings", "mapcount of"),

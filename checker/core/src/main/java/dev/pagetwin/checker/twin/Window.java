@@ -30,11 +30,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param mm the first address space
  * @param va the first virtual page in each address space
  * @param frame the first PFN
- * @param area the first swap device
+ * @param device the first swap device
  * @param place the first slot on each swap device
  * @param offset the first page of the shmem file
  */
-public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame, int area, int place, int offset) {
+public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame, int device, int place, int offset) {
     private static final Pattern ID = Pattern.compile("\\b([spo]|mm )(\\d{1,9})\\b");
 
     /** A window that covers the whole kernel. */
@@ -47,7 +47,7 @@ public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame
                 b.granules(),
                 b.offsets(),
                 b.order(),
-                b.areas(),
+                b.devices(),
                 Math.max(1, b.cont()),
                 regions(b.regions(), 0));
         return new Window(b, geometry, 0, 0, 0, 0, 0, 0);
@@ -67,7 +67,7 @@ public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame
 
     /** A copy with this many PTEs per contpte block. */
     public Window withCont(int value) {
-        return new Window(bounds.withCont(value), geometry.withCont(value), mm, va, frame, area, place, offset);
+        return new Window(bounds.withCont(value), geometry.withCont(value), mm, va, frame, device, place, offset);
     }
 
     /** Whether the window covers the whole kernel. */
@@ -94,7 +94,7 @@ public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame
     }
 
     int n(SwapDeviceId id) {
-        return area + id.index();
+        return device + id.index();
     }
 
     int n(Offset id) {
@@ -111,7 +111,7 @@ public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame
 
     int slotIn(int id) {
         int places = geometry.group().places();
-        return (area + id / places) * geometry.areaSlots() + place + id % places;
+        return (device + id / places) * geometry.slotsPerDevice() + place + id % places;
     }
 
     // ---- kernel numbers to specification ids
@@ -134,8 +134,8 @@ public record Window(Bounds bounds, Geometry geometry, int mm, int va, int frame
             return number;
         }
         int places = geometry.group().places();
-        int inArea = out("slot", number % geometry.areaSlots() - place, places, number);
-        return out("slot", (number / geometry.areaSlots() - area) * places + inArea, bounds.slots(), number);
+        int inDevice = out("slot", number % geometry.slotsPerDevice() - place, places, number);
+        return out("slot", (number / geometry.slotsPerDevice() - device) * places + inDevice, bounds.slots(), number);
     }
 
     int offsetOut(int number) {

@@ -115,8 +115,8 @@ class FormatTest {
     @Test
     void aFreshCounterexampleHasAllItsFields() throws CexException {
         Counterexample cex = found(new Divergence(
-                FailureClass.DIVERGENCE, 2, List.of(new Difference("area", "on", "off")), List.of("NoLostTags")));
-        assertThat(cex.title()).isEqualTo("diverges at step 2: area: spec on, impl off (breaks NoLostTags)");
+                FailureClass.DIVERGENCE, 2, List.of(new Difference("device", "on", "off")), List.of("NoLostTags")));
+        assertThat(cex.title()).isEqualTo("diverges at step 2: device: spec on, impl off (breaks NoLostTags)");
         assertThat(cex.bug()).isNull();
         Counterexample told = cex.named("b", "B")
                 .told(List.of("Once."), "Because.")

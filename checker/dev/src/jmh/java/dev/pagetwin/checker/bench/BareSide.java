@@ -22,14 +22,14 @@ final class BareSide implements Side {
     private static final long EXCLUSIVE = 1L << 40;
     private static final long HAS_TAGS = 1L << 41;
 
-    private static final byte AREA = 1;
+    private static final byte VMA = 1;
     private static final byte MTE = 2;
 
     private static final byte RECORD = 2;
     private static final int TAG_WORDS = Region1G.GRANULES / 16;
 
     private final long[][] entries;
-    private final byte[][] areas;
+    private final byte[][] vmas;
     private final int[] ends = new int[2];
     private final boolean[] alive = {true, false};
     private final long[] pages;
@@ -44,7 +44,7 @@ final class BareSide implements Side {
      */
     BareSide(int frames, int vas) {
         entries = new long[2][vas];
-        areas = new byte[2][vas];
+        vmas = new byte[2][vas];
         pages = new long[frames];
         tags = new long[frames * TAG_WORDS];
         slots = new byte[frames];
@@ -58,16 +58,16 @@ final class BareSide implements Side {
 
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
-        Arrays.fill(areas[mm], va, va + len, (byte) (AREA | (mte ? MTE : 0)));
+        Arrays.fill(vmas[mm], va, va + len, (byte) (VMA | (mte ? MTE : 0)));
         ends[mm] = Math.max(ends[mm], va + len);
     }
 
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         long[] table = entries[mm];
-        byte[] area = areas[mm];
+        byte[] vma = vmas[mm];
         for (int i = 0; i < len; i++) {
-            boolean mte = (area[va + i] & MTE) != 0;
+            boolean mte = (vma[va + i] & MTE) != 0;
             table[va + i] = PRESENT | WRITABLE | DIRTY | (mte ? TAGGED : 0) | (long) page + i << NUMBER;
             pages[page + i] = value | USER | EXCLUSIVE | (mte ? HAS_TAGS : 0);
             if (mte) {
@@ -91,7 +91,7 @@ final class BareSide implements Side {
     public void fork(int mm, int child) {
         alive[child] = true;
         ends[child] = ends[mm];
-        System.arraycopy(areas[mm], 0, areas[child], 0, ends[mm]);
+        System.arraycopy(vmas[mm], 0, vmas[child], 0, ends[mm]);
         long[] from = entries[mm];
         long[] to = entries[child];
         for (int i = 0; i < ends[mm]; i++) {
@@ -126,7 +126,7 @@ final class BareSide implements Side {
                 table[i] = 0;
             }
         }
-        Arrays.fill(areas[mm], va, va + len, (byte) 0);
+        Arrays.fill(vmas[mm], va, va + len, (byte) 0);
     }
 
     // ---- mprotect and mremap
@@ -143,8 +143,8 @@ final class BareSide implements Side {
     public void mremap(int mm, int va, int len, int to) {
         System.arraycopy(entries[mm], va, entries[mm], to, len);
         Arrays.fill(entries[mm], va, va + len, 0);
-        System.arraycopy(areas[mm], va, areas[mm], to, len);
-        Arrays.fill(areas[mm], va, va + len, (byte) 0);
+        System.arraycopy(vmas[mm], va, vmas[mm], to, len);
+        Arrays.fill(vmas[mm], va, va + len, (byte) 0);
         ends[mm] = Math.max(ends[mm], to + len);
     }
 
@@ -196,7 +196,7 @@ final class BareSide implements Side {
         }
         pages[page] = slotData[slot] | USER | ((entry & SOLE) != 0 ? EXCLUSIVE : 0) | (tagged ? HAS_TAGS : 0);
         slots[slot] = 0;
-        entries[mm][va] = PRESENT | ((areas[mm][va] & MTE) != 0 ? TAGGED : 0) | (long) page << NUMBER;
+        entries[mm][va] = PRESENT | ((vmas[mm][va] & MTE) != 0 ? TAGGED : 0) | (long) page << NUMBER;
     }
 
     // ---- final state

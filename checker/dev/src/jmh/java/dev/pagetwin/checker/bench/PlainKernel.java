@@ -17,7 +17,7 @@ final class PlainKernel implements Side {
         RECLAIM
     }
 
-    private record Area(
+    private record Vma(
             boolean readable,
             boolean writable,
             boolean mte,
@@ -61,7 +61,7 @@ final class PlainKernel implements Side {
         Integer cached;
     }
 
-    private final Map<Integer, Map<Integer, Area>> areas = new HashMap<>();
+    private final Map<Integer, Map<Integer, Vma>> vmas = new HashMap<>();
     private final Map<Integer, Map<Integer, Entry>> tables = new HashMap<>();
     private final Map<Integer, Map<Integer, Integer>> pins = new HashMap<>();
     private final Map<Integer, Page> pages = new HashMap<>();
@@ -74,7 +74,7 @@ final class PlainKernel implements Side {
     }
 
     private void create(int mm) {
-        areas.put(mm, new HashMap<>());
+        vmas.put(mm, new HashMap<>());
         tables.put(mm, new HashMap<>());
         pins.put(mm, new HashMap<>());
     }
@@ -94,7 +94,7 @@ final class PlainKernel implements Side {
     @Override
     public void mmap(int mm, int va, int len, boolean mte) {
         for (int i = va; i < va + len; i++) {
-            require(of(areas, mm).put(i, new Area(true, true, mte, false, null)) == null);
+            require(of(vmas, mm).put(i, new Vma(true, true, mte, false, null)) == null);
         }
     }
 
@@ -118,20 +118,20 @@ final class PlainKernel implements Side {
     @Override
     public void populate(int mm, int va, int len, int page, int value) {
         for (int i = 0; i < len; i++) {
-            Area area = of(of(areas, mm), va + i);
-            require(area.writable() && !area.shared() && !of(tables, mm).containsKey(va + i));
-            Page one = allocate(page + i, area.mte());
+            Vma vma = of(of(vmas, mm), va + i);
+            require(vma.writable() && !vma.shared() && !of(tables, mm).containsKey(va + i));
+            Page one = allocate(page + i, vma.mte());
             one.mappings = 1;
             one.exclusive = true;
             one.data = value;
-            of(tables, mm).put(va + i, new Present(page + i, true, area.mte(), true, true));
+            of(tables, mm).put(va + i, new Present(page + i, true, vma.mte(), true, true));
         }
     }
 
     @Override
     public void tag(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
-            require(of(of(areas, mm), i).mte());
+            require(of(of(vmas, mm), i).mte());
             Page page = of(pages, ((Present) of(of(tables, mm), i)).page());
             for (int granule = 0; granule < page.tags.length; granule++) {
                 page.tags[granule] = (byte) Region1G.tag(i, granule);
@@ -143,13 +143,13 @@ final class PlainKernel implements Side {
 
     @Override
     public void fork(int mm, int child) {
-        require(!areas.containsKey(child));
+        require(!vmas.containsKey(child));
         create(child);
-        of(areas, mm)
-                .forEach((va, area) -> of(areas, child)
-                        .put(va, new Area(area.readable(), area.writable(), area.mte(), false, area.offset())));
+        of(vmas, mm)
+                .forEach((va, vma) -> of(vmas, child)
+                        .put(va, new Vma(vma.readable(), vma.writable(), vma.mte(), false, vma.offset())));
         for (Map.Entry<Integer, Entry> one : of(tables, mm).entrySet()) {
-            if (!of(of(areas, mm), one.getKey()).shared()) {
+            if (!of(of(vmas, mm), one.getKey()).shared()) {
                 Entry shared = forked(one.getValue());
                 one.setValue(shared);
                 of(tables, child).put(one.getKey(), shared);
@@ -176,19 +176,19 @@ final class PlainKernel implements Side {
     @Override
     public void exit(int mm) {
         for (int va : new ArrayList<>(of(tables, mm).keySet())) {
-            of(areas, mm).remove(va);
+            of(vmas, mm).remove(va);
             zap(mm, va);
         }
         require(of(pins, mm).isEmpty());
         tables.remove(mm);
-        areas.remove(mm);
+        vmas.remove(mm);
         pins.remove(mm);
     }
 
     @Override
     public void munmap(int mm, int va, int len) {
         for (int i = va; i < va + len; i++) {
-            of(areas, mm).remove(i);
+            of(vmas, mm).remove(i);
             zap(mm, i);
         }
     }
@@ -255,29 +255,29 @@ final class PlainKernel implements Side {
     public void mprotect(int mm, int va, int len, boolean mte) {
         Map<Integer, Entry> table = of(tables, mm);
         for (int i = va; i < va + len; i++) {
-            Area was = of(of(areas, mm), i);
-            Area area = new Area(true, false, was.mte() || mte, was.locked(), was.offset());
-            of(areas, mm).put(i, area);
+            Vma was = of(of(vmas, mm), i);
+            Vma vma = new Vma(true, false, was.mte() || mte, was.locked(), was.offset());
+            of(vmas, mm).put(i, vma);
             Entry entry = table.get(i);
             if (entry instanceof Present present) {
                 Page page = of(pages, present.page());
                 require(!page.tagsLocked);
-                if (area.mte() && !page.tagged) {
+                if (vma.mte() && !page.tagged) {
                     page.tags = new byte[Region1G.GRANULES];
                     page.tagged = true;
                 }
-                table.put(i, new Present(present.page(), false, area.mte(), present.dirty(), present.young()));
+                table.put(i, new Present(present.page(), false, vma.mte(), present.dirty(), present.young()));
             }
         }
     }
 
     @Override
     public void mremap(int mm, int va, int len, int to) {
-        Area first = of(of(areas, mm), va);
+        Vma first = of(of(vmas, mm), va);
         for (int i = 0; i < len; i++) {
-            Area area = of(areas, mm).remove(va + i);
-            require(first.equals(area));
-            if (of(areas, mm).put(to + i, first) != null) {
+            Vma vma = of(vmas, mm).remove(va + i);
+            require(first.equals(vma));
+            if (of(vmas, mm).put(to + i, first) != null) {
                 zap(mm, to + i);
             }
             Entry entry = of(tables, mm).remove(va + i);
@@ -318,7 +318,7 @@ final class PlainKernel implements Side {
     }
 
     private void unmap(int mm, int va, Present entry, Page page, int slot) {
-        require(!of(of(areas, mm), va).locked() && page.pins == 0);
+        require(!of(of(vmas, mm), va).locked() && page.pins == 0);
         of(slots, slot).users++;
         boolean exclusive = page.exclusive;
         page.exclusive = false;
@@ -347,7 +347,7 @@ final class PlainKernel implements Side {
         for (int i = 0; i < len; i++) {
             Swapped entry = (Swapped) of(of(tables, mm), va + i);
             Slot slot = of(slots, entry.slot());
-            require(of(of(areas, mm), va + i).readable() && !slot.claimed);
+            require(of(of(vmas, mm), va + i).readable() && !slot.claimed);
             require(slot.cached == null && slot.users == 1);
             Page page = allocate(first + i, false);
             slot.claimed = true;
@@ -373,13 +373,13 @@ final class PlainKernel implements Side {
     }
 
     private void map(int mm, int va, int pfn, Page page) {
-        Area area = of(of(areas, mm), va);
-        if (area.mte() && !page.tagged) {
+        Vma vma = of(of(vmas, mm), va);
+        if (vma.mte() && !page.tagged) {
             page.tags = new byte[Region1G.GRANULES];
             page.tagged = true;
         }
         page.mappings++;
-        of(tables, mm).put(va, new Present(pfn, false, area.mte(), false, true));
+        of(tables, mm).put(va, new Present(pfn, false, vma.mte(), false, true));
     }
 
     /** Walks every page table for swap entries. */

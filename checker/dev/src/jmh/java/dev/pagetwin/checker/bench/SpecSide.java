@@ -145,8 +145,8 @@ final class SpecSide implements Side {
 
     @Override
     public void swapoff(int page) {
-        SwapDeviceId area = SwapDeviceId.of(0);
-        step(new Swapoff(area));
+        SwapDeviceId device = SwapDeviceId.of(0);
+        step(new Swapoff(device));
         int next = page;
         for (MmId mm : machine.mms().keys()) {
             for (Va va : machine.bounds().vaIds()) {
@@ -158,7 +158,7 @@ final class SpecSide implements Side {
                 }
             }
         }
-        step(new Swapoff.Finish(area));
+        step(new Swapoff.Finish(device));
     }
 
     @Override

@@ -138,6 +138,6 @@ final class SaveBugs {
                         }
 
                         @Override
-                        protected void invalidateArea(int area) {}
+                        protected void invalidateArea(int device) {}
                     })));
 }

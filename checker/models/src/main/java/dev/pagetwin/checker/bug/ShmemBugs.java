@@ -88,7 +88,7 @@ final class ShmemBugs {
                         protected void unmapMapping(int pfn) {}
                     })),
             bug(
-                    "wipeonfork-takes-shared-area",
+                    "wipeonfork-accepts-shared-vma",
                     "tiny-shmem-madvise-fork",
                     "WipeOnForkVmaIsPrivate",
                     "synthetic",

@@ -141,7 +141,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-waiting-outlives-its-area",
+                    "tagstorage-mprotect-clears-vm-mte",
                     "medium-storage",
                     "PteWithoutStorageIsProtNone",
                     "synthetic",
@@ -216,7 +216,7 @@ final class StorageBugs {
                     "synthetic",
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public boolean withheld(@PfnNo int frame, boolean anyTaggedArea) {
+                        public boolean withheld(@PfnNo int frame, boolean anyTaggedVma) {
                             return isStorage(frame) && users(around(frame)) > 0;
                         }
                     })),

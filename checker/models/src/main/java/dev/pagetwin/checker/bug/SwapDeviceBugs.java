@@ -9,7 +9,7 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.Reclaim;
 import dev.pagetwin.impl.path.Swapoff;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -18,55 +18,60 @@ final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug("area-invalidate-erases-all", "tiny-areas", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
-                @Override
-                public void swapInvalidateArea(int type) {
-                    for (int area = 0; area < env().geometry().areas(); area++) {
-                        super.swapInvalidateArea(area);
-                    }
-                }
-            })),
-            bug("store-forgets-type", "tiny-areas", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
+            bug(
+                    "swapoff-invalidates-all-devices",
+                    "tiny-devices",
+                    "NoLostTags",
+                    "synthetic",
+                    hooks(() -> new MteSwapTags() {
+                        @Override
+                        public void swapInvalidateArea(int type) {
+                            for (int device = 0; device < env().geometry().devices(); device++) {
+                                super.swapInvalidateArea(device);
+                            }
+                        }
+                    })),
+            bug("store-forgets-type", "tiny-devices", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
-                    return slot % env().geometry().areaSlots();
+                    return slot % env().geometry().slotsPerDevice();
                 }
             })),
             bug(
-                    "swapoff-looks-at-first-area",
-                    "tiny-areas",
+                    "swapoff-checks-first-device",
+                    "tiny-devices",
                     "DisabledSwapDeviceIsEmpty",
                     "synthetic",
                     seam(Swapoff.class, k -> new Swapoff(k) {
                         @Override
-                        protected boolean inUse(int area) {
+                        protected boolean inUse(int device) {
                             return super.inUse(0);
                         }
                     })),
             bug(
                     "allocation-ignores-swapoff",
-                    "tiny-areas",
+                    "tiny-devices",
                     SeededBug.AGREEMENT,
                     "synthetic",
                     seam(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection takesSlots(int slot, int order) {
                             boolean leaving = slot != Ids.NO_SLOT
-                                    && k.swap.any(SwapArea.ON)
-                                    && k.swap.areaOf(slot) == SwapArea.LEAVING;
+                                    && k.swap.any(SwapDeviceState.ON)
+                                    && k.swap.deviceStateOf(slot) == SwapDeviceState.LEAVING;
                             return leaving ? k.guards.allocatesSlots(slot, order) : super.takesSlots(slot, order);
                         }
                     })),
             bug(
                     "allocation-ignores-priority",
-                    "tiny-areas",
+                    "tiny-devices",
                     SeededBug.AGREEMENT,
                     "synthetic",
                     seam(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection takesSlots(int slot, int order) {
                             Rejection no = super.takesSlots(slot, order);
-                            return no == Rejection.AREA_HAS_ROOM ? null : no;
+                            return no == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : no;
                         }
                     })));
 }

@@ -123,7 +123,7 @@ class ContpteReachTest {
     }
 
     @Test
-    void whereMlockSplitsTheAreaTheBlockStaysFolded() {
+    void whereMlockSplitsTheVmaTheBlockStaysFolded() {
         assertThat(folded("tiny-contpte-mlock", 2, new Mlock(A, V0, 2))).isEmpty();
         assertThat(folded(
                         "tiny-contpte-mlock", 2, new Mlock(A, V0, 2), new Munlock(A, V0, 1), new Munmap(A, V1, 1), ZAP))

@@ -87,13 +87,13 @@ class CoveragePointsTest {
         TouchedPages touches = new TouchedPages(BOUNDS);
         Machine boot = Machine.boot(BOUNDS);
         Op mmap = new Mmap(A, V0, 1, Prot.RW, true);
-        Machine area = after(boot, mmap);
-        assertThat(touches.of(mmap, boot, area).isEmpty()).isTrue();
+        Machine vma = after(boot, mmap);
+        assertThat(touches.of(mmap, boot, vma).isEmpty()).isTrue();
         Op fault = new Fault(A, V0, true, P0);
-        Machine mapped = after(area, fault);
-        assertThat(touches.of(fault, area, mapped)).hasToString("{0}");
+        Machine mapped = after(vma, fault);
+        assertThat(touches.of(fault, vma, mapped)).hasToString("{0}");
         assertThat(touches.of(new Load(A, V0), mapped, mapped)).hasToString("{0}");
-        assertThat(touches.of(new Load(A, V0), area, area)).hasToString("{}");
+        assertThat(touches.of(new Load(A, V0), vma, vma)).hasToString("{}");
         Op away = new Reclaim.AddToSwap(P0, S0);
         Machine cached = after(mapped, away);
         String both = "{0, " + BOUNDS.pages() + "}";

@@ -57,9 +57,9 @@ final class Cells {
         for (var offset : m.bounds().offsetIds()) {
             out.put(offset.symbol(), entry(m.file().entries().get(offset)));
         }
-        m.areas().forEach((id, area) -> {
-            String number = m.bounds().areas() == 1 ? "" : " " + id;
-            out.put("swap device" + number, ValueText.text(area));
+        m.devices().forEach((id, device) -> {
+            String number = m.bounds().devices() == 1 ? "" : " " + id;
+            out.put("swap device" + number, ValueText.text(device));
         });
         out.put("leaked tag storage", ValueText.text(side.ledger().orphans()));
         return out.cells;

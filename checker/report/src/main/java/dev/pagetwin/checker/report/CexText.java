@@ -72,7 +72,7 @@ public final class CexText {
                                                 + CheckReport.words(b.vas(), "page"),
                                         CheckReport.words(b.pages(), "page frame"),
                                         CheckReport.words(b.slots(), "swap slot")
-                                                + (b.areas() == 1 ? "" : " in " + b.areas() + " swap devices"),
+                                                + (b.devices() == 1 ? "" : " in " + b.devices() + " swap devices"),
                                         CheckReport.words(b.granules(), "granule") + " per page",
                                         CheckReport.words(b.tags(), "tag value"),
                                         CheckReport.words(b.data(), "data value")))

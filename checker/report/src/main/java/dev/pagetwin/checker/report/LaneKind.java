@@ -22,7 +22,7 @@ public record LaneKind(String id, String words, BiPredicate<Bounds, String> has)
             new LaneKind("slot", "swap slot", (b, lane) -> isOne(b.slotIds(), lane)),
             new LaneKind("record", "saved tags", (b, lane) -> lane.endsWith(Lanes.RECORD)),
             new LaneKind("offset", "page of the shared file", (b, lane) -> isOne(b.offsetIds(), lane)),
-            new LaneKind("area", "swap device", (b, lane) -> lane.startsWith("swap device")),
+            new LaneKind("device", "swap device", (b, lane) -> lane.startsWith("swap device")),
             new LaneKind("orphans", "saved tags without an owner", (b, lane) -> lane.equals("leaked tag storage")),
             new LaneKind("counter", "counter", (b, lane) -> lane.matches("\\S+ (refcount|mapcount|swap count)")),
             new LaneKind("other", "other", (b, lane) -> true));

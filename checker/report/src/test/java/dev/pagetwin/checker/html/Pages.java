@@ -50,8 +50,8 @@ public final class Pages {
     }
 
     /** A committed counterexample. */
-    public static Counterexample of(String area, String bug) throws Exception {
-        return Counterexamples.load(COMMITTED.resolve(area).resolve(bug + Counterexamples.ENDING));
+    public static Counterexample of(String category, String bug) throws Exception {
+        return Counterexamples.load(COMMITTED.resolve(category).resolve(bug + Counterexamples.ENDING));
     }
 
     static Design design(Counterexample cex) {

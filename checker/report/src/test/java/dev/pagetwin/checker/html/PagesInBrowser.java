@@ -65,8 +65,8 @@ class PagesInBrowser {
 
     @ParameterizedTest
     @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "mte, cow-map-forgets-entry-check"})
-    void readerStepsFollowsALinkFindsAndReadsBothValues(String area, String bug) throws Exception {
-        Counterexample cex = Pages.of(area, bug);
+    void readerStepsFollowsALinkFindsAndReadsBothValues(String category, String bug) throws Exception {
+        Counterexample cex = Pages.of(category, bug);
         int last = cex.steps().size();
         browser.size(1280, 900);
         String address = open(bug, Pages.page(cex), "");
@@ -142,9 +142,9 @@ class PagesInBrowser {
     /** The timelines grow with the run and scroll to the selected step. */
     @ParameterizedTest
     @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "contpte, convert-forgets-dirty"})
-    void whatDiffersIsSeenWholeOnATelephone(String area, String bug) throws Exception {
+    void whatDiffersIsSeenWholeOnATelephone(String category, String bug) throws Exception {
         browser.size(400, 900);
-        open("small-" + bug, Pages.page(Pages.of(area, bug)), "");
+        open("small-" + bug, Pages.page(Pages.of(category, bug)), "");
         String seen = "(e => { const r = e.getBoundingClientRect(); return r.left >= 0 && r.right <= 400 "
                 + "&& e.scrollWidth <= e.clientWidth + 1; })";
         assertThat(browser.eval("document.querySelectorAll('.split, tr.differs td').length")

@@ -160,7 +160,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     private static JsonObject json(SeededBug bug) {
         JsonObject json = new JsonObject();
         json.addProperty("id", bug.id());
-        json.addProperty("area", bug.area());
+        json.addProperty("category", bug.category());
         json.addProperty("sentence", bug.title());
         json.addProperty("harm", bug.harm());
         json.addProperty("origin", bug.origin());
@@ -237,8 +237,8 @@ public record Catalog(List<String> lines, JsonArray json) {
         numbers.put("granules", b.granules());
         numbers.put("tags", b.tags());
         numbers.put("data", b.data());
-        if (b.areas() > 1) {
-            numbers.put("areas", b.areas());
+        if (b.devices() > 1) {
+            numbers.put("devices", b.devices());
         }
         if (b.offsets() > 0) {
             numbers.put("offsets", b.offsets());

@@ -94,7 +94,7 @@ class StoreInC extends Mte {
     public void swapInvalidatePage(@SlotNo int slot) {
         change().call(
                         "invalidate_page",
-                        env().geometry().areaOf(slot),
+                        env().geometry().swapDeviceOf(slot),
                         env().geometry().placeOf(slot));
     }
 

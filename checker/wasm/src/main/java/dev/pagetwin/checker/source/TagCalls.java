@@ -214,7 +214,7 @@ final class TagCalls {
     }
 
     private long entry(@SlotNo int at) {
-        return (long) env.geometry().areaOf(at) << 26 | env.geometry().placeOf(at);
+        return (long) env.geometry().swapDeviceOf(at) << 26 | env.geometry().placeOf(at);
     }
 
     private static PageFlag flag(int bit) {
@@ -249,7 +249,9 @@ final class TagCalls {
         };
     }
 
-    /** A folio that bypassed the swap cache is new. One that was read from swap is anonymous only once it was mapped. */
+    /**
+     * A folio that bypassed the swap cache is new. One that was read from swap is anonymous only once it was mapped.
+     */
     private boolean hasAtRestore(int pfn, PageFlag flag) {
         if (pfn == SCRATCH) {
             return flag == PageFlag.SWAPCACHE;
@@ -388,7 +390,7 @@ final class TagCalls {
         call(
                 Hook.RESTORE,
                 "swap_restore",
-                env.geometry().areaOf(at),
+                env.geometry().swapDeviceOf(at),
                 env.geometry().placeOf(at),
                 pfn);
     }

@@ -47,7 +47,7 @@ public class MteCached extends MteSwapTags {
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        taken.clear(first, first + env().geometry().areaSlots());
+        taken.clear(first, first + env().geometry().slotsPerDevice());
         super.swapInvalidateArea(type);
     }
 

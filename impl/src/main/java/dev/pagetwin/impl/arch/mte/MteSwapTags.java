@@ -32,7 +32,7 @@ public class MteSwapTags extends Mte {
     private byte[] saving = new byte[0];
 
     /** Slots with saved tags per swap type, so that swapoff can usually skip its scan. */
-    private final int[] ofArea = new int[1 << Long.SIZE - TYPE_SHIFT];
+    private final int[] countByDevice = new int[1 << Long.SIZE - TYPE_SHIFT];
 
     /** Allocates a separate buffer for each page's saved tags. */
     public MteSwapTags() {
@@ -92,13 +92,13 @@ public class MteSwapTags extends Mte {
     }
 
     private void count(long key, int before) {
-        ofArea[(int) (key >>> TYPE_SHIFT)] += records().size() - before;
+        countByDevice[(int) (key >>> TYPE_SHIFT)] += records().size() - before;
     }
 
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
     @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
     protected long key(@SlotNo int slot) {
-        return (long) env().geometry().areaOf(slot) << TYPE_SHIFT
+        return (long) env().geometry().swapDeviceOf(slot) << TYPE_SHIFT
                 | env().geometry().placeOf(slot);
     }
 
@@ -123,8 +123,8 @@ public class MteSwapTags extends Mte {
     /** Releases the prefetched tags of slots without {@code SWAP_HAS_CACHE}. Returns the number that remain. */
     protected final int unstage() {
         return records().unstage(key -> {
-            int area = (int) (key >>> TYPE_SHIFT);
-            return env().slotHasCache(Ids.slot(env().geometry().firstSlot(area) + (int) key));
+            int device = (int) (key >>> TYPE_SHIFT);
+            return env().slotHasCache(Ids.slot(env().geometry().firstSlot(device) + (int) key));
         });
     }
 
@@ -156,7 +156,7 @@ public class MteSwapTags extends Mte {
     @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
     public int slotsWithout(@SlotNo int slot) {
         Geometry geometry = env().geometry();
-        int left = geometry.areaSlots() - geometry.placeOf(slot);
+        int left = geometry.slotsPerDevice() - geometry.placeOf(slot);
         return Math.min(left, records().absent(key(slot)));
     }
 
@@ -169,8 +169,8 @@ public class MteSwapTags extends Mte {
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        int area = (int) (key(Ids.slot(first)) >>> TYPE_SHIFT);
-        for (int i = 0; i < env().geometry().areaSlots() && ofArea[area] > 0; i++) {
+        int device = (int) (key(Ids.slot(first)) >>> TYPE_SHIFT);
+        for (int i = 0; i < env().geometry().slotsPerDevice() && countByDevice[device] > 0; i++) {
             erase(Ids.slot(first + i));
         }
     }
@@ -235,7 +235,7 @@ public class MteSwapTags extends Mte {
         int words = wordsOfRecord();
         if (records().size() > 0) {
             records().clear();
-            Arrays.fill(ofArea, 0);
+            Arrays.fill(countByDevice, 0);
         }
         for (int at = 0; at < saved.length; at += 1 + words) {
             byte[] record = saving;

@@ -122,11 +122,11 @@ public class TagStorage {
     }
 
     /** Whether the frame is unavailable for data because it is reserved, or being reserved, for tags. */
-    public boolean withheld(@PfnNo int frame, boolean anyTaggedArea) {
+    public boolean withheld(@PfnNo int frame, boolean anyTaggedVma) {
         if (!isStorage(frame)) {
             return false;
         }
-        boolean apart = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedArea);
+        boolean apart = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);
         return apart || users[around[frame]] > 0 || claimed[around[frame]] != 0;
     }
 

@@ -331,7 +331,7 @@ class TagStorageTest {
     }
 
     @Test
-    void allStorageIsWithheldWhileThereIsATaggedArea() {
+    void allStorageIsWithheldWhileThereIsATaggedVma() {
         TagStorage storage = storage(PLAIN, Claim.WHEN_TAGGED, new Frames(PLAIN));
         assertThat(storage.withheld(Ids.pfn(8), false)).isFalse();
         assertThat(storage.withheld(Ids.pfn(8), true)).isTrue();

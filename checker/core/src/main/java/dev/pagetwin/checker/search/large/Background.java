@@ -41,7 +41,7 @@ final class Background {
     private final int root;
     private final List<Space> spaces = new ArrayList<>();
     private final Deque<Integer> freeMms = new ArrayDeque<>();
-    private final Deque<Integer> freeAreas = new ArrayDeque<>();
+    private final Deque<Integer> freeDevices = new ArrayDeque<>();
     private final Map<String, Long> calls = new TreeMap<>();
     private final byte[] packed;
     private final byte[] tags;
@@ -63,9 +63,9 @@ final class Background {
                 freeMms.add(mm);
             }
         }
-        for (int area = 0; area < geometry.areas(); area++) {
-            if (!geometry.group().hasArea(area)) {
-                freeAreas.add(area);
+        for (int device = 0; device < geometry.devices(); device++) {
+            if (!geometry.group().hasDevice(device)) {
+                freeDevices.add(device);
             }
         }
     }
@@ -151,12 +151,12 @@ final class Background {
             Space space = switch (random.nextInt(8)) {
                 case 0 -> fork(any(Space::alone));
                 case 1 -> exit(any(s -> !s.alone()));
-                case 2 -> again(any(s -> s.alone() && s.swapArea < 0));
-                case 3 -> swapOut(any(s -> s.alone() && s.swapArea < 0));
-                case 4 -> swapIn(any(s -> s.alone() && s.swapArea >= 0), quiet && random.nextBoolean());
+                case 2 -> again(any(s -> s.alone() && s.swapDevice < 0));
+                case 3 -> swapOut(any(s -> s.alone() && s.swapDevice < 0));
+                case 4 -> swapIn(any(s -> s.alone() && s.swapDevice >= 0), quiet && random.nextBoolean());
                 case 5 -> protect(any(s -> true));
                 case 6 -> move(any(s -> true));
-                default -> unmap(any(s -> s.alone() && s.swapArea < 0 && s.writable));
+                default -> unmap(any(s -> s.alone() && s.swapDevice < 0 && s.writable));
             };
             if (space != null) {
                 sample(space);
@@ -209,14 +209,14 @@ final class Background {
     }
 
     private @Nullable Space swapOut(@Nullable Space space) {
-        Integer area = space == null ? null : freeAreas.poll();
-        if (space == null || area == null) {
+        Integer device = space == null ? null : freeDevices.poll();
+        if (space == null || device == null) {
             return null;
         }
-        int most = Math.min(len, geometry.areaSlots());
+        int most = Math.min(len, geometry.slotsPerDevice());
         space.swappedLen = 1 + random.nextInt(most);
         space.swappedFrom = random.nextInt(len - space.swappedLen + 1);
-        space.swapArea = area;
+        space.swapDevice = device;
         done(
                 "swap-out",
                 kernel.bulk()
@@ -224,7 +224,7 @@ final class Background {
                                 space.mm,
                                 Ids.vpn(space.at + space.swappedFrom),
                                 space.swappedLen,
-                                geometry.firstSlot(area)));
+                                geometry.firstSlot(device)));
         return space;
     }
 
@@ -233,8 +233,8 @@ final class Background {
             return null;
         }
         if (off) {
-            done("swapoff", kernel.bulk().swapoff(space.swapArea, Ids.pfn(space.run.first)));
-            done("swapon", kernel.swapon.swapon(space.swapArea));
+            done("swapoff", kernel.bulk().swapoff(space.swapDevice, Ids.pfn(space.run.first)));
+            done("swapon", kernel.swapon.swapon(space.swapDevice));
         } else {
             done(
                     "swap-in",
@@ -244,18 +244,18 @@ final class Background {
                                     Ids.vpn(space.at + space.swappedFrom),
                                     space.swappedLen,
                                     Ids.pfn(space.run.first)));
-            flush(space.swapArea);
+            flush(space.swapDevice);
         }
-        freeAreas.add(space.swapArea);
-        space.swapArea = -1;
+        freeDevices.add(space.swapDevice);
+        space.swapDevice = -1;
         space.swappedLen = 0;
         return space;
     }
 
-    private void flush(int area) {
-        for (int i = 0; i < geometry.areaSlots(); i++) {
-            if (view.slotState(geometry.slot(area, i)) == SlotState.RETURNING) {
-                done("flush-slot", kernel.flushSlot.flushSlot(geometry.slot(area, i)));
+    private void flush(int device) {
+        for (int i = 0; i < geometry.slotsPerDevice(); i++) {
+            if (view.slotState(geometry.slot(device, i)) == SlotState.RETURNING) {
+                done("flush-slot", kernel.flushSlot.flushSlot(geometry.slot(device, i)));
             }
         }
     }
@@ -320,12 +320,12 @@ final class Background {
         int mm = space.mm;
         int va = space.at + page;
         String wrong = space.isSwapped(page) ? swapped(space, page) : present(space, page);
-        boolean area = view.hasVma(mm, Ids.vpn(va))
+        boolean hasVma = view.hasVma(mm, Ids.vpn(va))
                 && view.vmaMte(mm, Ids.vpn(va)) == space.tagged
                 && view.vmaProt(mm, Ids.vpn(va)) == (space.writable ? Prot.RW : Prot.RO);
-        if (!wrong.isEmpty() || !area) {
+        if (!wrong.isEmpty() || !hasVma) {
             throw new IllegalStateException("in the background, address space " + mm + ", page " + va + ": "
-                    + (area ? wrong : "the VMA is missing or has wrong flags"));
+                    + (hasVma ? wrong : "the VMA is missing or has wrong flags"));
         }
         verified++;
     }
@@ -352,7 +352,8 @@ final class Background {
             return "is not swapped out";
         }
         int slot = view.pteSlot(space.mm, Ids.vpn(va));
-        if (geometry.areaOf(Ids.slot(slot)) != space.swapArea || view.slotData(Ids.slot(slot)) != space.data(page)) {
+        if (geometry.swapDeviceOf(Ids.slot(slot)) != space.swapDevice
+                || view.slotData(Ids.slot(slot)) != space.data(page)) {
             return "has wrong data in swap, or is on the wrong swap device";
         }
         boolean has = view.dueTags(space.mm, Ids.vpn(va), Ids.slot(slot), tags);

@@ -50,13 +50,13 @@ public record KernelSize(long memory, long swap, int page) {
 
     /** The resources available to the background workload. */
     SpareCapacity room() {
-        int areas = Geometry.MOST_AREAS;
+        int devices = Geometry.MOST_DEVICES;
         return new SpareCapacity(
                 frames() / pagesASpace() + SPARE + 1,
                 2 * pagesASpace(),
                 frames(),
-                areas,
-                (int) (swap / page / areas),
+                devices,
+                (int) (swap / page / devices),
                 OFFSETS);
     }
 }

@@ -15,7 +15,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.SlotState;
-import dev.pagetwin.spec.id.SwapArea;
+import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +132,7 @@ final class LargeRun {
      */
     private static boolean isQuiet(Machine m) {
         return !m.slots().any(slot -> slot.state() == SlotState.RETURNING)
-                && !m.areas().any(area -> area == SwapArea.LEAVING);
+                && !m.devices().any(state -> state == SwapDeviceState.LEAVING);
     }
 
     private static @Nullable Divergence guarded(Twin twin, long[] taken, Runnable background) {

@@ -19,7 +19,7 @@ final class Space {
     int swappedFrom;
 
     int swappedLen;
-    int swapArea = -1;
+    int swapDevice = -1;
 
     /** A contiguous range of page frames, and the number of address spaces that map it. */
     static final class Run {
@@ -46,7 +46,7 @@ final class Space {
         copy.at = at;
         copy.swappedFrom = swappedFrom;
         copy.swappedLen = swappedLen;
-        copy.swapArea = swapArea;
+        copy.swapDevice = swapDevice;
         run.holders++;
         return copy;
     }

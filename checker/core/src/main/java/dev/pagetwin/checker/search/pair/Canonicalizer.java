@@ -61,7 +61,7 @@ final class Canonicalizer {
         this.bounds = b;
         this.codec = codec;
         this.orders = Orders.all(b.mms()).toArray(int[][]::new);
-        this.inGroups = b.order() > 0 || b.areas() > 1;
+        this.inGroups = b.order() > 0 || b.devices() > 1;
         this.frameOrders = inGroups ? Groups.orders(b.pages(), b.order()) : List.of();
         this.slotOrders = inGroups ? Groups.slots(b) : List.of();
         this.names = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};

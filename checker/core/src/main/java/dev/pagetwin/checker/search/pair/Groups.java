@@ -33,7 +33,7 @@ final class Groups {
 
     /** The slot permutations that keep each slot on its swap device. */
     static List<int[]> slots(Bounds b) {
-        int size = b.slots() / b.areas();
+        int size = b.slots() / b.devices();
         return orders(b.slots(), b.order()).stream()
                 .filter(order -> IntStream.range(0, order.length).allMatch(i -> order[i] / size == i / size))
                 .toList();

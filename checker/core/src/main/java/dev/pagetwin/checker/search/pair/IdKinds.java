@@ -17,7 +17,7 @@ final class IdKinds {
     static final int PAGE = 2;
     static final int SLOT = 3;
     static final int OFFSET = 4;
-    static final int AREA = 5;
+    static final int DEVICE = 5;
 
     private static final List<Class<? extends Id>> TYPES =
             List.of(MmId.class, Va.class, Pfn.class, SlotId.class, Offset.class, SwapDeviceId.class);
@@ -37,7 +37,7 @@ final class IdKinds {
             case PAGE -> bounds.pfns();
             case SLOT -> bounds.slotIds();
             case OFFSET -> bounds.offsetIds();
-            case AREA -> bounds.areaIds();
+            case DEVICE -> bounds.deviceIds();
             default -> throw new IllegalStateException("no kind of id: " + kind);
         };
     }

@@ -53,8 +53,8 @@ public final class Translator {
             }
         }
         script.finish(kernel.has(Feature.MEMCG));
-        if (bounds.areas() > 1) {
-            script.caveats.add("one swap device instead of " + bounds.areas());
+        if (bounds.devices() > 1) {
+            script.caveats.add("one swap device instead of " + bounds.devices());
         }
         if (!bounds.regions().isEmpty()) {
             script.caveats.add("no tag storage reuse");

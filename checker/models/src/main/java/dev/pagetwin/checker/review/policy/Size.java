@@ -52,14 +52,14 @@ public record Size(int pages, int ratio, int block, int ticks) {
     }
 
     /** Pages in each process's VMA. Together the VMAs overcommit memory by about an eighth. */
-    public int area() {
+    public int vmaPages() {
         return all() * 9 / 8 / PROGRAMS + 1;
     }
 
     /** The model's dimensions for this size. */
     public Bounds bounds(Claim claim) {
         Region region = new Region(0, pages, pages, tagPages(), block, ratio);
-        return new Bounds(PROGRAMS + 1, area(), all(), 1, 1, 2, 2, Profile.DEFAULT.withClaim(claim))
+        return new Bounds(PROGRAMS + 1, vmaPages(), all(), 1, 1, 2, 2, Profile.DEFAULT.withClaim(claim))
                 .withRegions(List.of(region));
     }
 }

@@ -29,7 +29,7 @@ class CountsLarge extends CountsTest {
         "tiny-ptrace, 31554, 216445, 26",
         "tiny-ksm, 45065, 450952, 36",
         "tiny-adi, 56344, 600382, 44",
-        "tiny-areas, 57004, 445968, 41",
+        "tiny-devices, 57004, 445968, 41",
         "tiny-pmd, 71519, 485836, 29",
         "tiny-pmd-fork, 55977, 630675, 33",
         "tiny-contpte-protect, 25082, 130190, 16",

@@ -62,7 +62,7 @@ class SymmetryTest {
         "tiny-shmem-beside, 7",
         "tiny-shmem-migrate, 16",
         "tiny-large-migrate, 11",
-        "tiny-areas, 8",
+        "tiny-devices, 8",
         "test-large, 3",
         "test-wide, 4"
     })

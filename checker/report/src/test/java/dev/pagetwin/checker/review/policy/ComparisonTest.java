@@ -122,7 +122,7 @@ class ComparisonTest {
             for (int program = 0; program < Size.PROGRAMS; program++) {
                 most = Math.max(most, workload.wanted(program, size));
             }
-            assertThat(most).isBetween(1, size.area());
+            assertThat(most).isBetween(1, size.vmaPages());
         }
     }
 }

@@ -16,17 +16,17 @@ final class SlotIndex {
     private static final int MASK = (1 << SHIFT) - 1;
 
     /** A key is a swap type and a swap offset. */
-    private static final int AREA_SHIFT = 58;
+    private static final int DEVICE_SHIFT = 58;
 
-    private static final int AREAS = 1 << Long.SIZE - AREA_SHIFT;
-    private static final long PLACES = (1L << AREA_SHIFT) - 1;
+    private static final int DEVICES = 1 << Long.SIZE - DEVICE_SHIFT;
+    private static final long PLACES = (1L << DEVICE_SHIFT) - 1;
 
     /** The maximum number of directly indexed nodes per swap device. */
     private static final long DIRECT = 1 << 17;
 
     private static final int FEW = 16;
 
-    private @Nullable Table[] tables = new Table[AREAS];
+    private @Nullable Table[] tables = new Table[DEVICES];
     private final LongObjectHashMap<Node> others = new LongObjectHashMap<>();
     private int size;
 
@@ -58,7 +58,7 @@ final class SlotIndex {
             Node node = others.get(key >>> SHIFT);
             return node == null ? 0 : node.numbers[(int) key & MASK];
         }
-        Table table = tables[(int) (key >>> AREA_SHIFT)];
+        Table table = tables[(int) (key >>> DEVICE_SHIFT)];
         int i = (int) number;
         if (table == null || i >= table.present.length || (table.present[i] >>> key & 1) == 0) {
             return 0;
@@ -73,7 +73,7 @@ final class SlotIndex {
         if (number >= DIRECT) {
             return get(key) == 0 ? 1 : 0;
         }
-        Table table = tables[(int) (key >>> AREA_SHIFT)];
+        Table table = tables[(int) (key >>> DEVICE_SHIFT)];
         if (table == null || number >= table.present.length) {
             return MASK + 1 - ((int) key & MASK);
         }
@@ -85,7 +85,7 @@ final class SlotIndex {
     long put(long key, long value) {
         long old;
         if (number(key) < DIRECT) {
-            old = putNear(table((int) (key >>> AREA_SHIFT)), (int) number(key), key, value);
+            old = putNear(table((int) (key >>> DEVICE_SHIFT)), (int) number(key), key, value);
         } else {
             Node node = others.getIfAbsentPut(key >>> SHIFT, Node::new);
             old = node.numbers[(int) key & MASK];
@@ -96,11 +96,11 @@ final class SlotIndex {
         return old;
     }
 
-    private Table table(int area) {
-        Table table = tables[area];
+    private Table table(int device) {
+        Table table = tables[device];
         if (table == null) {
             table = new Table();
-            tables[area] = table;
+            tables[device] = table;
         }
         return table;
     }
@@ -128,7 +128,7 @@ final class SlotIndex {
         }
         size--;
         if (number(key) < DIRECT) {
-            removeNear(table((int) (key >>> AREA_SHIFT)), (int) number(key), key);
+            removeNear(table((int) (key >>> DEVICE_SHIFT)), (int) number(key), key);
         } else {
             removeFar(key);
         }
@@ -157,7 +157,7 @@ final class SlotIndex {
     }
 
     void clear() {
-        tables = new Table[AREAS];
+        tables = new Table[DEVICES];
         others.clear();
         size = 0;
     }
@@ -172,7 +172,7 @@ final class SlotIndex {
         for (Table table : tables) {
             bytes += table == null ? 0 : bytes(table);
         }
-        return bytes + ArrayBytes.references(AREAS);
+        return bytes + ArrayBytes.references(DEVICES);
     }
 
     private static long bytes(Table table) {

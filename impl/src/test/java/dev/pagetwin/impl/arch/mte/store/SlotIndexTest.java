@@ -10,16 +10,16 @@ import org.junit.jupiter.api.Test;
 class SlotIndexTest {
     private static final int STEPS = 300_000;
 
-    /** Two areas, near and far places, and neighbours. */
+    /** Two devices, near and far places, and neighbours. */
     private static long key(Random random) {
-        long area = (long) (random.nextBoolean() ? 0 : 28) << 58;
+        long device = (long) (random.nextBoolean() ? 0 : 28) << 58;
         long place = switch (random.nextInt(4)) {
             case 0 -> 0;
             case 1 -> 100_000;
             case 2 -> (1L << 23) - 64;
             default -> 1L << 40;
         };
-        return area | place + random.nextInt(200);
+        return device | place + random.nextInt(200);
     }
 
     @Test

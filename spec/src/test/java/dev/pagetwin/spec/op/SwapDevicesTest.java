@@ -20,17 +20,17 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Two swap areas of one slot each. */
-class SwapAreasTest extends PathTest {
+/** Two swap devices of one slot each. */
+class SwapDevicesTest extends PathTest {
     private static final SwapDeviceId SECOND = SwapDeviceId.of(1);
     private static final Scenario BOOT =
-            Scenario.from(Machine.boot(Scenario.BOUNDS.withOffsets(1).withAreas(2)));
+            Scenario.from(Machine.boot(Scenario.BOUNDS.withOffsets(1).withDevices(2)));
     private static final Scenario OWNER = BOOT.tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario SWAPPED = OWNER.swapOut(A, V0, S0);
     private static final Scenario BOTH = SWAPPED.tagged(A, V1, P1).stg(A, V1, 7).swapOut(A, V1, S1);
 
     @Test
-    void anAreaThatIsEmptiedMovesItsPagesToTheOther() {
+    void aDeviceThatIsEmptiedMovesItsPagesToTheOther() {
         Scenario moved = SWAPPED.then(new Swapoff())
                 .then(new Readahead(S0, P1))
                 .then(new Unuse(A, V0))
@@ -42,7 +42,7 @@ class SwapAreasTest extends PathTest {
     }
 
     @Test
-    void tagsInTheOtherAreaOutliveSwapoff() {
+    void tagsInTheOtherDeviceOutliveSwapoff() {
         Scenario one = BOTH.then(new Swapoff())
                 .then(new Readahead(S0, P0))
                 .then(new Unuse(A, V0))
@@ -62,20 +62,24 @@ class SwapAreasTest extends PathTest {
         Scenario written = filed.then(new Reclaim.Writeback(P0, Alloc.OK)).then(new Reclaim.Putback(P0));
         Op add = new Reclaim.AddToSwap(P0, S1);
         return List.of(
-                row(add, "s0 is free", OWNER, Rejection.AREA_HAS_ROOM),
+                row(add, "s0 is free", OWNER, Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM),
                 row(
                         new Reclaim.AddToSwap(P0, S0),
-                        "its area is left",
+                        "its device is left",
                         OWNER.then(new Swapoff()),
                         Rejection.SWAP_NOT_ON),
-                row(add, "its area is left", OWNER.then(new Swapoff(SECOND)), Rejection.SWAP_NOT_ON),
-                row(new Pageout.Writepage(P0, S1, Alloc.OK), "s0 is free", file, Rejection.AREA_HAS_ROOM),
+                row(add, "its device is left", OWNER.then(new Swapoff(SECOND)), Rejection.SWAP_NOT_ON),
+                row(
+                        new Pageout.Writepage(P0, S1, Alloc.OK),
+                        "s0 is free",
+                        file,
+                        Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM),
                 row(new Swapoff(SECOND), "the first is left", first, Rejection.SWAPOFF_RUNNING),
                 row(new Swapoff.Finish(SECOND), "the first is left", first, Rejection.SWAP_NOT_LEAVING),
-                row(new Unuse(A, V0), "the other area is left", second, Rejection.SWAP_NOT_LEAVING),
+                row(new Unuse(A, V0), "the other device is left", second, Rejection.SWAP_NOT_LEAVING),
                 row(
                         new Shmem.Unuse(Offset.of(0)),
-                        "the other area is left",
+                        "the other device is left",
                         written.then(new Swapoff(SECOND)),
                         Rejection.SWAP_NOT_LEAVING));
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.id;
 
 /** A swap device: off, on, or being emptied by swapoff (no allocation; frees are direct). */
-public enum SwapArea {
+public enum SwapDeviceState {
     OFF,
     ON,
     LEAVING
