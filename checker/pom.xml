@@ -21,6 +21,7 @@
     <module>kernel</module>
     <module>report</module>
     <module>run</module>
+    <module>linux</module>
     <module>dev</module>
     <module>cli</module>
   </modules>

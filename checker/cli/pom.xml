@@ -26,7 +26,7 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-run</artifactId>
+      <artifactId>pagetwin-linux</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

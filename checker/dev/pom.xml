@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-run</artifactId>
+      <artifactId>pagetwin-linux</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-run</artifactId>
   <name>pagetwin run</name>
-  <description>The targets, and the options that all commands share.</description>
+  <description>The Java and --source targets, and the options that all commands share.</description>
 
   <dependencies>
     <dependency>

@@ -49,7 +49,7 @@ class ArchitectureTest {
     @Test
     void modulesDependOnlyOnThoseBelowThem() {
         var modules = Architectures.layeredArchitecture().consideringOnlyDependenciesInLayers();
-        for (String module : new String[] {"core", "models", "wasm", "kernel", "report", "run", "dev", "cli"}) {
+        for (String module : new String[] {"core", "models", "wasm", "kernel", "report", "run", "linux", "dev", "cli"}) {
             modules = modules.layer(module).definedBy(inModule(module));
         }
         modules.whereLayer("core")
@@ -64,8 +64,10 @@ class ArchitectureTest {
                 .mayOnlyAccessLayers("core", "models")
                 .whereLayer("run")
                 .mayOnlyAccessLayers("core", "models", "wasm", "kernel", "report")
+                .whereLayer("linux")
+                .mayOnlyAccessLayers("core", "models", "kernel", "report", "run")
                 .whereLayer("dev")
-                .mayOnlyAccessLayers("core", "models", "wasm", "kernel", "report", "run")
+                .mayOnlyAccessLayers("core", "models", "wasm", "kernel", "report", "run", "linux")
                 .check(HOUSE);
     }
 

@@ -120,6 +120,7 @@ public class ProofTest {
                         "checker/wasm",
                         "checker/kernel",
                         "checker/report",
+                        "checker/linux",
                         "checker/dev",
                         "checker/cli")
                 .map(module -> module + "/src/main/java")

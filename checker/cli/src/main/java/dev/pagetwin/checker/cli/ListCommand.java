@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.linux.options.KernelChoice;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.KernelChoice;
 import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.run.Catalog;
 import dev.pagetwin.checker.run.PresetChoice;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;

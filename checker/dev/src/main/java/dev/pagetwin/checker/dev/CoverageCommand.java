@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.kernel.coverage.CoverageReport;
-import dev.pagetwin.checker.kernel.coverage.LineTable;
-import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.LineTable;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -41,7 +41,7 @@ public final class CexPage {
 
     /** Renders the HTML report. Deterministic. */
     public static String of(CexReportData sheet) {
-        return Templates.page("cex", new CexPage(sheet).model(), "cex.js");
+        return Templates.page(CexPage.class, "cex", new CexPage(sheet).model(), "cex.js");
     }
 
     private Map<String, Object> model() {

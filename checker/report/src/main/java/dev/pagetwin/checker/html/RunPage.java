@@ -57,7 +57,7 @@ public record RunPage(
         }
         model.put("sections", parts);
         model.put("data", Templates.data(document));
-        return Templates.page("run", model, "");
+        return Templates.page(RunPage.class, "run", model, "");
     }
 
     private String word() {

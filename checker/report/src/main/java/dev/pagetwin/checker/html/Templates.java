@@ -15,7 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Renders Mustache templates as self-contained HTML. */
-final class Templates {
+public final class Templates {
     /** HTML escaping keeps the data from closing its script element. */
     private static final Gson GSON = new GsonBuilder().serializeNulls().create();
 
@@ -28,8 +28,8 @@ final class Templates {
 
     private Templates() {}
 
-    /** Renders a template with the stylesheet and script inlined. Lines end in LF. */
-    static String page(String template, Map<String, Object> model, String script) {
+    /** Renders a template that lies beside {@code owner}, with the stylesheet and script inlined. Lines end in LF. */
+    public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
         String style = resource("page.css");
         String code = script.isEmpty() ? "" : resource(script);
         Map<String, Object> all = new HashMap<String, Object>(model);
@@ -38,7 +38,7 @@ final class Templates {
         // The Content Security Policy allows only this stylesheet and script.
         all.put("styleHash", hash(style));
         all.put("scriptHash", hash(code));
-        return COMPILER.compile(resource(template + ".mustache")).execute(all);
+        return COMPILER.compile(Resource.text(owner, template + ".mustache")).execute(all);
     }
 
     /** One-line JSON, safe inside a script element. */

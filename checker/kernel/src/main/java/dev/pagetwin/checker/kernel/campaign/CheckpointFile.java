@@ -2,8 +2,8 @@ package dev.pagetwin.checker.kernel.campaign;
 
 import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.build.Digest;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;

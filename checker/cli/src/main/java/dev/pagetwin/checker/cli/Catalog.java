@@ -1,0 +1,269 @@
+package dev.pagetwin.checker.cli;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.KernelImage;
+import dev.pagetwin.checker.linux.build.BuildCache;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Table;
+import dev.pagetwin.checker.report.Wrap;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.twin.Design;
+import dev.pagetwin.checker.twin.ValueText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A list that {@code pagetwin list} prints, as text and as JSON. */
+public record Catalog(List<String> lines, JsonArray json) {
+    private record Property(String name, String kind, String sentence) {}
+
+    public static Catalog designs() {
+        return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), Catalog::json);
+    }
+
+    public static Catalog presets() {
+        return of(
+                Presets.ALL,
+                preset -> List.of(
+                        preset.name(),
+                        preset.theme(),
+                        joined(numbers(preset.bounds())) + " "
+                                + joined(profile(preset.bounds().profile())),
+                        "disabled: " + (frozen(preset).isEmpty() ? "none" : String.join(", ", frozen(preset)))),
+                Catalog::json);
+    }
+
+    public static Catalog bugs() {
+        return of(
+                SeededBugs.ALL,
+                bug -> List.of(
+                        bug.id(),
+                        bug.title(),
+                        "impact: " + bug.harm(),
+                        "breaks " + bug.property() + ", in " + bug.preset() + ", "
+                                + (bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps") + "; "
+                                + bug.origin()),
+                Catalog::json);
+    }
+
+    public static Catalog invariants() {
+        List<Property> all = Stream.concat(
+                        Invariants.ALL.stream().map(i -> new Property(i.name(), "invariant", i.sentence())),
+                        Monitor.ALL.stream().map(m -> new Property(m.name(), "monitor", m.sentence())))
+                .toList();
+        return of(all, one -> List.of(one.name() + " (" + one.kind() + ")", one.sentence()), Catalog::json);
+    }
+
+    /** The operations, with the number of values that each argument has within the bounds. */
+    public static Catalog ops(Bounds bounds) {
+        Table table = new Table("operation", "by", ">in all", "arguments and how many values");
+        for (OpKind kind : Ops.KINDS) {
+            String args = kind.args().stream()
+                    .map(arg -> arg.name() + ":" + arg.domain(bounds).size())
+                    .collect(Collectors.joining(" "));
+            table.row(kind.name(), Output.lower(kind.actor()), count(kind, bounds), args);
+        }
+        return new Catalog(table.lines(Paint.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
+    }
+
+    /** The calls of programs, with the values of each argument. The first value is the default. */
+    public static Catalog calls() {
+        return of(
+                List.of(CallType.values()),
+                type -> List.of(
+                        type.text() + (type.invisible() ? " (no visible effect)" : ""),
+                        type.args().stream()
+                                .map(arg -> arg.text() + "=" + values(arg))
+                                .collect(Collectors.joining(" "))),
+                Catalog::json);
+    }
+
+    public static Catalog kernels(KernelCache cache) {
+        try {
+            List<KernelImage> kernels = cache.kernels();
+            return new Catalog(
+                    kernels.isEmpty()
+                            ? List.of("no kernel in " + cache.root() + "; pagetwin setup gets some")
+                            : kernels.stream()
+                                    .map(kernel -> line(cache, kernel))
+                                    .toList(),
+                    Json.strings(kernels.stream().map(KernelImage::name).toList()));
+        } catch (SetupException e) {
+            throw new BadInput("list kernels: " + e.getMessage());
+        }
+    }
+
+    public static Catalog builds(KernelCache cache) {
+        BuildCache builds = new BuildCache(cache.root());
+        List<BuildCache.Entry> entries = builds.list();
+        return entries.isEmpty()
+                ? new Catalog(List.of("no build in " + builds.root()), new JsonArray())
+                : of(
+                        entries,
+                        entry -> List.of(
+                                entry.directory().toString(),
+                                Directories.megabytes(entry.bytes()) + ", " + entry.description()),
+                        Catalog::json);
+    }
+
+    /** The text of an item is a heading followed by paragraphs. */
+    private static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, JsonElement> json) {
+        List<String> lines = new ArrayList<>();
+        for (T item : items) {
+            List<String> parts = text.apply(item);
+            lines.add(parts.get(0));
+            parts.stream().skip(1).forEach(part -> lines.addAll(Wrap.words("  ", part)));
+        }
+        return new Catalog(lines, Json.array(items, json));
+    }
+
+    private static JsonObject json(BuildCache.Entry entry) {
+        JsonObject json = new JsonObject();
+        json.addProperty("directory", entry.directory().toString());
+        json.addProperty("description", entry.description());
+        json.addProperty("bytes", entry.bytes());
+        return json;
+    }
+
+    private static JsonObject json(Design design) {
+        JsonObject json = new JsonObject();
+        json.addProperty("name", design.name());
+        json.addProperty("sentence", Designs.sentence(design));
+        return json;
+    }
+
+    private static JsonObject json(SeededBug bug) {
+        JsonObject json = new JsonObject();
+        json.addProperty("id", bug.id());
+        json.addProperty("category", bug.category());
+        json.addProperty("sentence", bug.title());
+        json.addProperty("harm", bug.harm());
+        json.addProperty("origin", bug.origin());
+        json.addProperty("breaks", bug.property());
+        json.addProperty("preset", bug.preset());
+        json.addProperty("shortest", bug.shortest());
+        return json;
+    }
+
+    private static JsonObject json(Property property) {
+        JsonObject json = new JsonObject();
+        json.addProperty("name", property.name());
+        json.addProperty("kind", property.kind());
+        json.addProperty("sentence", property.sentence());
+        return json;
+    }
+
+    private static JsonObject json(OpKind kind, Bounds bounds) {
+        JsonObject args = new JsonObject();
+        kind.args()
+                .forEach(arg -> args.addProperty(arg.name(), arg.domain(bounds).size()));
+        JsonObject json = new JsonObject();
+        json.addProperty("name", kind.name());
+        json.addProperty("by", Output.lower(kind.actor()));
+        json.addProperty("inAll", count(kind, bounds));
+        json.add("arguments", args);
+        return json;
+    }
+
+    private static JsonObject json(CallType type) {
+        JsonObject args = new JsonObject();
+        type.args().forEach(arg -> args.addProperty(arg.text(), values(arg)));
+        JsonObject json = new JsonObject();
+        json.addProperty("name", type.text());
+        json.addProperty("invisible", type.invisible());
+        json.add("arguments", args);
+        return json;
+    }
+
+    private static String values(Arg arg) {
+        return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
+    }
+
+    private static long count(OpKind kind, Bounds bounds) {
+        return kind.args().stream().mapToLong(arg -> arg.domain(bounds).size()).reduce(1, (a, b) -> a * b);
+    }
+
+    private static JsonObject json(Preset preset) {
+        JsonObject bounds = new JsonObject();
+        numbers(preset.bounds()).forEach(bounds::addProperty);
+        JsonObject profile = new JsonObject();
+        profile(preset.bounds().profile()).forEach(profile::addProperty);
+        JsonObject json = new JsonObject();
+        json.addProperty("name", preset.name());
+        json.addProperty("theme", preset.theme());
+        json.add("bounds", bounds);
+        json.add("profile", profile);
+        json.add("frozen", Json.strings(frozen(preset)));
+        return json;
+    }
+
+    private static String joined(Map<String, ?> values) {
+        return values.entrySet().stream()
+                .map(e -> e.getKey() + "=" + e.getValue())
+                .collect(Collectors.joining(" "));
+    }
+
+    private static Map<String, Integer> numbers(Bounds b) {
+        Map<String, Integer> numbers = new LinkedHashMap<>();
+        numbers.put("mms", b.mms());
+        numbers.put("vas", b.vas());
+        numbers.put("pages", b.pages());
+        numbers.put("slots", b.slots());
+        numbers.put("granules", b.granules());
+        numbers.put("tags", b.tags());
+        numbers.put("data", b.data());
+        if (b.devices() > 1) {
+            numbers.put("devices", b.devices());
+        }
+        if (b.offsets() > 0) {
+            numbers.put("offsets", b.offsets());
+        }
+        if (b.cont() > 0) {
+            numbers.put("cont", b.cont());
+        }
+        return numbers;
+    }
+
+    private static Map<String, String> profile(Profile profile) {
+        Map<String, String> words = new TreeMap<>();
+        words.put("save", ValueText.text(profile.save()));
+        words.put("slotcache", profile.slotCache() ? "on" : "off");
+        words.put("device", ValueText.text(profile.device()));
+        words.put("scrub", profile.scrub() ? "on" : "off");
+        return words;
+    }
+
+    /** The disabled operations, sorted. */
+    private static List<String> frozen(Preset preset) {
+        return preset.frozen().stream().sorted().toList();
+    }
+
+    private static String line(KernelCache cache, KernelImage kernel) {
+        return kernel.name() + "  " + kernel.release() + "  " + cache.size(kernel);
+    }
+}

@@ -1,0 +1,26 @@
+package dev.pagetwin.checker.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/** Names for contents. */
+public final class Digest {
+    private static final int BYTES = 12;
+
+    private Digest() {}
+
+    public static String of(byte[] bytes) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    public static String of(String... parts) {
+        return of(String.join("\0", parts).getBytes(UTF_8));
+    }
+}

@@ -1,0 +1,28 @@
+package dev.pagetwin.checker.linux.build;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A built kernel in the cache. Its files never change.
+ *
+ * @param directory holds the files below, and whatever is derived from them
+ * @param sourceRoot the directory that the debug information has in front of each path of the tree
+ * @param inputs the source files and headers that the compiler read for this kernel, relative to the tree
+ * @param notes what the summary has to say about the config, such as the options that were switched on
+ * @param compiled the number of files that were compiled for this request
+ */
+public record Build(Path directory, String sourceRoot, Set<String> inputs, List<String> notes, int compiled) {
+    public Path image() {
+        return directory.resolve("Image");
+    }
+
+    public Path vmlinux() {
+        return directory.resolve("vmlinux");
+    }
+
+    public Path config() {
+        return directory.resolve("config");
+    }
+}

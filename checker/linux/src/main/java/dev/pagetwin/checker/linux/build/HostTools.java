@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.linux.build;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.target.BadInput;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** The programs of the host that kbuild runs. pagetwin does not fetch these. */
+final class HostTools {
+    private static final List<String> NAMES =
+            List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid");
+
+    /** gcc also needs the C library's headers, and flex and bison need m4. */
+    private static final String TRIAL = """
+            printf '#include <stdio.h>\\nint main(void) { return 0; }\\n' >a.c; gcc -pipe a.c; ./a.out
+            printf '%%%%\\n' | flex
+            printf '%%%%\\na: ;\\n' >a.y; bison a.y
+            echo 1 | bc >sum
+            perl -e 'use strict'
+            make --version >version
+            """;
+
+    private HostTools() {}
+
+    static List<String> missing() {
+        return NAMES.stream().filter(name -> Subprocess.onPath(name) == null).toList();
+    }
+
+    /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one is missing or does not work. */
+    static Sandbox addTo(Sandbox sandbox, Path scratch) {
+        if (!missing().isEmpty()) {
+            throw new BadInput(
+                    "building a kernel needs programs that are not installed: " + String.join(", ", missing()));
+        }
+        Sandbox all = sandbox;
+        for (String name : NAMES) {
+            Path program = Subprocess.onPath(name);
+            all = program == null ? all : all.running(program);
+        }
+        trial(all, scratch);
+        return all;
+    }
+
+    private static void trial(Sandbox sandbox, Path scratch) {
+        Directories.beside(scratch, directory -> {
+            Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
+                    .in(directory)
+                    .run(directory, Duration.ofMinutes(5));
+            if (!result.well()) {
+                throw new BadInput("building a kernel needs gcc with libc6-dev, make, flex, bison, bc and perl, and one"
+                        + " of them fails on this machine: " + result.complaint());
+            }
+        });
+    }
+}

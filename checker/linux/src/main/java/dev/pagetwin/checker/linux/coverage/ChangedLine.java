@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A changed line with code, or the line before a deletion.
+ *
+ * @param function empty outside functions
+ * @param reason why it is not built or not counted; otherwise empty
+ */
+public record ChangedLine(String path, int number, String function, Status status, String reason) {
+    /** Worst first. */
+    public enum Status {
+        NEVER_RAN("never ran"),
+        /** Left out by the config or the compiler. It counts as a line that did not run. */
+        NOT_BUILT("not built"),
+        /** Its condition ran, but it has no instruction of its own to show that it did. It is not counted. */
+        FOLDED("folded"),
+        /** No program or option could run it, as with another architecture. It is not counted. */
+        EXEMPT("exempt"),
+        RAN("ran");
+
+        private final String text;
+
+        Status(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
+        }
+    }
+
+    public boolean ran() {
+        return status == Status.RAN;
+    }
+
+    ChangedLine neverRan() {
+        return new ChangedLine(path, number, function, Status.NEVER_RAN, "");
+    }
+
+    public boolean counts() {
+        return status != Status.FOLDED && status != Status.EXEMPT;
+    }
+
+    /** Lines of one file in ascending order, such as {@code mm/a.c:1-3,7}. */
+    static String location(List<ChangedLine> lines) {
+        List<Integer> numbers = lines.stream().map(ChangedLine::number).toList();
+        List<String> ranges = numbers.stream()
+                .filter(number -> !numbers.contains(number - 1))
+                .distinct()
+                .map(first -> {
+                    int count = (int) IntStream.iterate(first, numbers::contains, next -> next + 1)
+                            .count();
+                    return first + (count > 1 ? "-" + (first + count - 1) : "");
+                })
+                .toList();
+        return lines.get(0).path + ":" + ranges.stream().limit(3).collect(Collectors.joining(","))
+                + (ranges.size() > 3 ? ",..." : "");
+    }
+}

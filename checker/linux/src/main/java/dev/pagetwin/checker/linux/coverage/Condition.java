@@ -1,0 +1,15 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import java.util.Set;
+
+/**
+ * The head of a branch or loop.
+ *
+ * @param names what it tests, directly or through local variables
+ */
+public record Condition(String path, int line, String text, Set<String> names) {
+    @Override
+    public String toString() {
+        return path + ":" + line + ": " + text;
+    }
+}

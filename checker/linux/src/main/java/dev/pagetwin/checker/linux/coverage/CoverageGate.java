@@ -1,0 +1,111 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.report.Phrases;
+import dev.pagetwin.checker.report.Wrap;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Decides whether enough of a series ran for a pass.
+ *
+ * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
+ */
+public record CoverageGate(int failUnder) {
+    private static final String TEST = "patch coverage";
+    private static final int SHOWN = 5;
+
+    /** PASS, or INCONCLUSIVE with what did not run and how to run it. */
+    public TestResult judge(CoverageReport report) {
+        String shortfall = shortfall(report);
+        return shortfall.isEmpty()
+                ? TestResult.of(TEST, Verdict.PASS, report.linesRan())
+                : TestResult.of(TEST, Verdict.INCONCLUSIVE, shortfall).withDetail(explain(report));
+    }
+
+    /** Whether more search could turn the result into a pass. No program sets a new knob. */
+    public boolean wantsMoreSearch(CoverageReport report) {
+        return !shortfall(report).isEmpty()
+                && !report.gaps().isEmpty()
+                && guards(report).isEmpty();
+    }
+
+    private String shortfall(CoverageReport report) {
+        if (failUnder == 0 || report.lines().isEmpty()) {
+            return "";
+        }
+        if (report.nothingBuilt()) {
+            return report.count(Status.NOT_BUILT) > 0
+                    ? "none of the changed code is built"
+                    : "none of the changed code can run in this kernel";
+        }
+        List<String> knobs = guards(report).stream().map(Knob::name).toList();
+        if (!knobs.isEmpty()) {
+            int lines = report.gaps().stream()
+                    .filter(gap -> !gap.knobs().isEmpty())
+                    .mapToInt(gap -> gap.lines().size())
+                    .sum();
+            return (knobs.size() == 1
+                            ? "the new knob " + knobs.get(0) + " guards "
+                            : knobs.size() + " new knobs guard ")
+                    + Phrases.count(lines, "line") + " that never ran";
+        }
+        List<String> functions = report.gaps().stream()
+                .filter(Gap::wholeFunction)
+                .map(gap -> gap.function() + "()")
+                .toList();
+        if (!functions.isEmpty()) {
+            return "the changed function" + (functions.size() == 1 ? " " : "s ") + Phrases.first(1, functions)
+                    + " never ran";
+        }
+        if (report.counted() == 0) {
+            return "cannot tell whether the changed lines ran: the compiler folded them";
+        }
+        return 100L * report.count(Status.RAN) < (long) failUnder * report.counted()
+                ? "only " + report.linesRan() + ", less than " + failUnder + "%"
+                : "";
+    }
+
+    private static List<Knob> guards(CoverageReport report) {
+        return report.gaps().stream()
+                .flatMap(gap -> gap.knobs().stream())
+                .distinct()
+                .toList();
+    }
+
+    private static String explain(CoverageReport report) {
+        List<String> lines = new ArrayList<>();
+        for (Gap gap : report.gaps().subList(0, Math.min(SHOWN, report.gaps().size()))) {
+            add(lines, "never ran: ", gap.place());
+            Condition condition = gap.condition();
+            if (condition != null) {
+                add(lines, "  last condition that ran: ", condition.toString());
+            }
+            if (!gap.knobs().isEmpty()) {
+                add(
+                        lines,
+                        "  depends on: ",
+                        Phrases.first(
+                                SHOWN, gap.knobs().stream().map(Knob::name).toList()));
+            }
+        }
+        if (report.gaps().size() > SHOWN) {
+            lines.add("and " + Phrases.count(report.gaps().size() - SHOWN, "more place") + "; --verbose lists them");
+        }
+        guards(report).forEach(knob -> lines.add(Output.oneLine("To test what it guards: " + knob.option())));
+        if (report.lines().stream()
+                .anyMatch(line ->
+                        line.status() == Status.NOT_BUILT && !line.reason().equals(Probe.OPTIMISED.missing()))) {
+            lines.add("To build code that the config leaves out: --config FILE");
+        }
+        lines.add("To accept untested code: --fail-under 0");
+        return String.join("\n", lines);
+    }
+
+    private static void add(List<String> lines, String prefix, String text) {
+        lines.addAll(Wrap.words(prefix, Output.oneLine(text)));
+    }
+}

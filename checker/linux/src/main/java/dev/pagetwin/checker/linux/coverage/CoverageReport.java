@@ -1,0 +1,203 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.report.Phrases;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The measured coverage of a series, and its text formats.
+ *
+ * @param gaps those behind a knob first, then whole functions
+ * @param knobs all that the series adds
+ */
+public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
+    public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
+
+    /** Up to this many functions are named with their lines. */
+    private static final int FEW_FUNCTIONS = 3;
+
+    private static final int MAX_FUNCTIONS = 8;
+
+    public List<ChangedLine> lines() {
+        return hunks.stream().flatMap(hunk -> hunk.lines().stream()).toList();
+    }
+
+    public int count(Status status) {
+        return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
+    }
+
+    /** The number of lines that should run. */
+    public int counted() {
+        return (int) lines().stream().filter(ChangedLine::counts).count();
+    }
+
+    /** Whether there is changed code, but none that a program could run. */
+    public boolean nothingBuilt() {
+        return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
+    }
+
+    /** Such as {@code 14 of 16 changed lines ran}. */
+    public String linesRan() {
+        if (counted() == 0) {
+            return lines().isEmpty() ? "no executable line changed" : "no changed line is known to have run";
+        }
+        return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(counted(), "changed line"));
+    }
+
+    /** {@link #linesRan}, with the functions. */
+    public String summary() {
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
+        long ran = functions.stream()
+                .filter(lines -> lines.stream().anyMatch(ChangedLine::ran))
+                .count();
+        return linesRan()
+                + (functions.isEmpty()
+                        ? ""
+                        : String.format(
+                                Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function")));
+    }
+
+    /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
+    public List<String> places(Status status) {
+        return group(line -> line.status() == status, ChangedLine::reason).stream()
+                .map(lines ->
+                        (status == Status.FOLDED ? status.text() : lines.get(0).reason()) + ": "
+                                + group(lines, ChangedLine::path).stream()
+                                        .map(ChangedLine::location)
+                                        .collect(Collectors.joining(", ")))
+                .toList();
+    }
+
+    /** Where changed code ran, in a few lines however large the series is. Empty if none did. */
+    public String functionsThatRan() {
+        Collection<List<ChangedLine>> ran = group(ChangedLine::ran, line -> line.path() + ":" + line.function());
+        Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
+        if (ran.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
+            return Phrases.first(
+                    FEW_FUNCTIONS,
+                    ran.stream()
+                            .map(lines -> ChangedLine.location(lines)
+                                    + (lines.get(0).function().isEmpty()
+                                            ? ""
+                                            : " in " + lines.get(0).function() + "()"))
+                            .toList());
+        }
+        return Phrases.first(
+                MAX_FUNCTIONS,
+                functions.stream().map(lines -> lines.get(0).function() + "()").toList());
+    }
+
+    /** The lines that count. Those that were not built have a count of 0, so that no consumer overlooks them. */
+    public String lcov() {
+        StringBuilder text = new StringBuilder();
+        for (List<ChangedLine> file : group(ChangedLine::counts, ChangedLine::path)) {
+            List<Integer> ran = file.stream()
+                    .filter(ChangedLine::ran)
+                    .map(ChangedLine::number)
+                    .toList();
+            text.append(lcov(
+                    file.get(0).path(),
+                    file.stream().mapToInt(ChangedLine::number).distinct(),
+                    ran::contains));
+        }
+        return text.toString();
+    }
+
+    /** The lcov record of one file. */
+    public static String lcov(String path, IntStream lines, IntPredicate ran) {
+        return lines.mapToObj(line -> "DA:" + line + (ran.test(line) ? ",1\n" : ",0\n"))
+                .collect(Collectors.joining("", "SF:" + path + "\n", "end_of_record\n"));
+    }
+
+    public JsonObject json() {
+        JsonObject json = new JsonObject();
+        json.addProperty("lines", counted());
+        json.addProperty("linesRan", count(Status.RAN));
+        json.add("functions", array(functions(line -> true), CoverageReport::functionJson));
+        json.add("gaps", array(gaps, CoverageReport::json));
+        json.add("knobs", array(knobs, CoverageReport::json));
+        json.add("hunks", array(hunks, CoverageReport::json));
+        return json;
+    }
+
+    private static JsonObject functionJson(List<ChangedLine> lines) {
+        JsonObject json = place(lines.get(0).path(), lines.get(0).number());
+        json.addProperty("name", lines.get(0).function());
+        json.addProperty("lines", lines.stream().filter(ChangedLine::counts).count());
+        json.addProperty("linesRan", lines.stream().filter(ChangedLine::ran).count());
+        return json;
+    }
+
+    private static JsonObject json(Gap gap) {
+        JsonObject json = place(gap.lines().get(0).path(), gap.lines().get(0).number());
+        json.addProperty("function", gap.function());
+        json.addProperty("wholeFunction", gap.wholeFunction());
+        json.addProperty("lines", gap.lines().size());
+        Condition condition = gap.condition();
+        if (condition != null) {
+            JsonObject last = place(condition.path(), condition.line());
+            last.addProperty("text", condition.text());
+            json.add("lastCondition", last);
+        }
+        json.add("knobs", array(gap.knobs(), CoverageReport::json));
+        return json;
+    }
+
+    private static JsonObject json(Knob knob) {
+        JsonObject json = place(knob.path(), knob.line());
+        json.addProperty("name", knob.name());
+        json.addProperty("kind", knob.kind().text());
+        json.addProperty("writable", knob.writable());
+        return json;
+    }
+
+    private static JsonObject json(HunkCoverage hunk) {
+        JsonObject json = place(hunk.file().path(), hunk.line());
+        json.addProperty("added", hunk.hunk().newCount());
+        json.addProperty("deleted", hunk.hunk().oldCount());
+        json.addProperty("text", hunk.text());
+        JsonObject lines = new JsonObject();
+        hunk.lines()
+                .forEach(line -> lines.addProperty(
+                        Integer.toString(line.number()), line.status().text()));
+        json.add("lines", lines);
+        return json;
+    }
+
+    private static JsonObject place(String path, int line) {
+        JsonObject json = new JsonObject();
+        json.addProperty("path", path);
+        json.addProperty("line", line);
+        return json;
+    }
+
+    private static <T> JsonArray array(Collection<T> items, Function<T, JsonObject> json) {
+        JsonArray array = new JsonArray();
+        items.forEach(item -> array.add(json.apply(item)));
+        return array;
+    }
+
+    private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
+        return group(filter.and(line -> !line.function().isEmpty()), line -> line.path() + ":" + line.function());
+    }
+
+    private Collection<List<ChangedLine>> group(Predicate<ChangedLine> filter, Function<ChangedLine, String> key) {
+        return group(lines().stream().filter(filter).toList(), key);
+    }
+
+    static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
+        return lines.stream()
+                .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
+                .values();
+    }
+}

@@ -1,0 +1,54 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.report.Phrases;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * The coverage of one hunk.
+ *
+ * @param lines empty if it changes no executable code
+ * @param deletion whether it adds no code, so that one line stands for the code around it
+ */
+public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
+    HunkCoverage map(UnaryOperator<ChangedLine> change) {
+        return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
+    }
+
+    public int count(Status status) {
+        return (int) lines.stream().filter(line -> line.status() == status).count();
+    }
+
+    /** Its first line in the patched file; for a deletion, the line before. */
+    public int line() {
+        return Math.max(1, hunk.newStart());
+    }
+
+    /** Such as {@code mm/memory.c:10-12}. */
+    public String location() {
+        return file.path() + ":" + line() + (hunk.newCount() > 1 ? "-" + hunk.newLast() : "");
+    }
+
+    /** Such as {@code 2 of 3 lines ran}. */
+    public String text() {
+        if (lines.isEmpty()) {
+            return "no executable code";
+        }
+        if (count(Status.RAN) > 0) {
+            long counted = lines.stream().filter(ChangedLine::counts).count();
+            return deletion
+                    ? "surrounding code ran"
+                    : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
+        }
+        ChangedLine worst =
+                lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
+        return switch (worst.status()) {
+            case NOT_BUILT, EXEMPT -> worst.status().text() + " (" + worst.reason() + ")";
+            case FOLDED -> "folded: cannot tell whether it ran";
+            case NEVER_RAN, RAN -> deletion ? "surrounding code never ran" : "never ran";
+        };
+    }
+}

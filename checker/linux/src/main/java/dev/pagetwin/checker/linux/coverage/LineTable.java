@@ -1,0 +1,128 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import dev.pagetwin.checker.host.Checksums;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.linux.build.Build;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The instructions at which the statements of each source line start, numbered by {@link Trace#instruction}. */
+public final class LineTable {
+    /** Sorted rows, with the line in the upper half and the instruction in the lower. */
+    private final Map<String, long[]> files;
+
+    private LineTable(Map<String, long[]> files) {
+        this.files = files;
+    }
+
+    /** The table of these files, relative to the tree. */
+    public static LineTable of(Build build, Toolchain tools, Set<String> paths) {
+        LineTable table = of(build, tools);
+        table.files.keySet().removeIf(path -> !paths.contains(path));
+        return table;
+    }
+
+    /** The table of the whole kernel. It is decoded once, and cached in the build's directory. */
+    public static LineTable of(Build build, Toolchain tools) {
+        Path cache = build.directory().resolve("lines-1");
+        try {
+            if (!Checksums.intact(cache)) {
+                write(cache, LineDump.read(build, tools));
+            }
+            return read(cache);
+        } catch (IOException e) {
+            throw Directories.failed(cache, e);
+        }
+    }
+
+    private static void write(Path cache, Map<String, List<Long>> files) throws IOException {
+        Path partial = Files.createTempFile(Directories.parent(cache), "lines", null);
+        try (var out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(partial)))) {
+            out.writeInt(files.size());
+            for (var file : files.entrySet()) {
+                out.writeUTF(file.getKey());
+                out.writeInt(file.getValue().size());
+                for (long row : file.getValue().stream()
+                        .mapToLong(Long::longValue)
+                        .sorted()
+                        .toArray()) {
+                    out.writeLong(row);
+                }
+            }
+        }
+        Files.move(partial, cache, StandardCopyOption.ATOMIC_MOVE);
+        Checksums.record(cache);
+    }
+
+    private static LineTable read(Path cache) throws IOException {
+        Map<String, long[]> files = new HashMap<>();
+        try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(cache)))) {
+            for (int left = in.readInt(); left > 0; left--) {
+                String path = in.readUTF();
+                long[] rows = new long[in.readInt()];
+                for (int i = 0; i < rows.length; i++) {
+                    rows[i] = in.readLong();
+                }
+                files.put(path, rows);
+            }
+        }
+        return new LineTable(files);
+    }
+
+    static long row(int line, long address) {
+        return (long) line << Integer.SIZE | Trace.instruction(address);
+    }
+
+    /** The files that have code, sorted. */
+    public Set<String> paths() {
+        return new TreeSet<String>(files.keySet());
+    }
+
+    /** The numbers of the lines that have code. */
+    public BitSet lines(String path) {
+        BitSet lines = new BitSet();
+        Arrays.stream(rows(path)).forEach(row -> lines.set(line(row)));
+        return lines;
+    }
+
+    /** The numbers of the lines that ran. One inlined copy is enough. */
+    public BitSet ran(String path, BitSet instructions) {
+        BitSet lines = new BitSet();
+        Arrays.stream(rows(path)).filter(row -> instructions.get((int) row)).forEach(row -> lines.set(line(row)));
+        return lines;
+    }
+
+    /** The instructions of the lines from {@code first} to {@code last}, inclusive. */
+    public Set<Integer> instructions(String path, int first, int last) {
+        long[] rows = rows(path);
+        Set<Integer> instructions = new HashSet<>();
+        for (int i = -Arrays.binarySearch(rows, row(first, 0) - 1) - 1; i < rows.length && line(rows[i]) <= last; i++) {
+            instructions.add((int) rows[i]);
+        }
+        return instructions;
+    }
+
+    private long[] rows(String path) {
+        return files.getOrDefault(path, new long[0]);
+    }
+
+    private static int line(long row) {
+        return (int) (row >>> Integer.SIZE);
+    }
+}

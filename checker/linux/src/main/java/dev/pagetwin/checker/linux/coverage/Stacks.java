@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
+import dev.pagetwin.checker.linux.build.Build;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Adds file and line to the frames of a kernel's report, such as {@code unuse_pte+0x1c/0x2a0}. */
+public final class Stacks {
+    private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
+            + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
+            + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
+    private static final Pattern PC = Pattern.compile("pc : (\\S+)");
+    private static final int INSTRUCTION_BYTES = 4;
+
+    /** {@code size} reaches to the next symbol, as in kallsyms. */
+    private record Symbol(long address, long size) {}
+
+    private record Source(String function, String place) {}
+
+    private final Build build;
+    private final Toolchain tools;
+    private final Map<String, List<Symbol>> symbols = new HashMap<>();
+
+    /** {@code build} is the kernel that printed the reports. */
+    public Stacks(Build build, Toolchain tools) {
+        this.build = build;
+        this.tools = tools;
+    }
+
+    /** Inlined functions get lines of their own. A frame that cannot be told from another stays as it is. */
+    public String withLines(String report) {
+        Set<String> exact = PC.matcher(report)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .collect(Collectors.toSet());
+        try {
+            Map<Integer, Long> addresses = new HashMap<>();
+            for (Matcher frame = FRAME.matcher(report); frame.find(); ) {
+                List<Symbol> candidates = candidates(frame);
+                if (candidates.size() == 1) {
+                    // Any other frame is a return address, which may belong to the line after the call.
+                    int back = exact.contains(String.valueOf(frame.group("frame"))) ? 0 : INSTRUCTION_BYTES;
+                    addresses.put(frame.start(), candidates.get(0).address + hex(frame, "offset") - back);
+                }
+            }
+            Map<Long, List<Source>> sources = addresses.isEmpty() ? Map.of() : sources(Set.copyOf(addresses.values()));
+            return FRAME.matcher(report)
+                    .replaceAll(frame -> Matcher.quoteReplacement(annotate(
+                            frame, sources.getOrDefault(addresses.getOrDefault(frame.start(), 0L), List.of()))));
+        } catch (SetupException e) {
+            // The failure matters more than its line numbers.
+            return report + "\nno line numbers: " + e.getMessage();
+        }
+    }
+
+    private static String annotate(MatchResult frame, List<Source> inlined) {
+        if (inlined.isEmpty()) {
+            return frame.group();
+        }
+        boolean register = frame.group(2) != null;
+        StringBuilder text = new StringBuilder();
+        for (Source source : inlined.subList(0, register ? 0 : inlined.size() - 1)) {
+            text.append(frame.group(1) + source.function + " " + source.place + " [inline]\n");
+        }
+        return text + frame.group() + " " + inlined.get(inlined.size() - 1).place;
+    }
+
+    private List<Symbol> candidates(Matcher frame) {
+        if (symbols.isEmpty()) {
+            readSymbols();
+        }
+        List<Symbol> named = symbols.getOrDefault(String.valueOf(frame.group("symbol")), List.of());
+        return named.size() < 2 || frame.group("size") == null
+                ? named
+                : named.stream()
+                        .filter(symbol -> symbol.size == hex(frame, "size"))
+                        .toList();
+    }
+
+    private static long hex(Matcher frame, String group) {
+        return Long.parseLong(String.valueOf(frame.group(group)), 16);
+    }
+
+    private void readSymbols() {
+        List<String[]> rows = run("nm", List.of("--defined-only"))
+                .lines()
+                .map(line -> line.split(" "))
+                .filter(row -> row.length == 3 && row[1].matches("[tTwW]"))
+                .toList();
+        TreeSet<Long> starts = new TreeSet<>();
+        rows.forEach(row -> starts.add(Long.parseUnsignedLong(row[0], 16)));
+        for (String[] row : rows) {
+            long address = Long.parseUnsignedLong(row[0], 16);
+            Long next = starts.higher(address);
+            symbols.computeIfAbsent(row[2], any -> new ArrayList<>())
+                    .add(new Symbol(address, next == null ? 0 : next - address));
+        }
+    }
+
+    /** For each address, the function that has it and those that it is inlined into, innermost first. */
+    private Map<Long, List<Source>> sources(Set<Long> addresses) {
+        List<String> arguments = Stream.concat(
+                        addresses.stream().map(Long::toHexString), Stream.of("-a", "-f", "-i", "-p", "-e"))
+                .toList();
+        Pattern row = Pattern.compile("(?m)^(?:0x(\\p{XDigit}+):| \\(inlined by\\)) (\\S+) at (\\S+):([\\d?]+)");
+        Map<Long, List<Source>> sources = new HashMap<>();
+        long address = 0;
+        for (Matcher found = row.matcher(run("addr2line", arguments)); found.find(); ) {
+            String start = found.group(1);
+            address = start == null ? address : Long.parseUnsignedLong(start, 16);
+            if (!"?".equals(found.group(4))) {
+                sources.computeIfAbsent(address, any -> new ArrayList<>())
+                        .add(new Source(
+                                String.valueOf(found.group(2)),
+                                relative(String.valueOf(found.group(3))) + ":" + found.group(4)));
+            }
+        }
+        return sources;
+    }
+
+    /** Runs one of the binutils, with vmlinux as its last argument. */
+    private String run(String tool, List<String> arguments) {
+        String[] all = Stream.concat(
+                        arguments.stream(), Stream.of(build.vmlinux().toString()))
+                .toArray(String[]::new);
+        Subprocess.Result result = tools.run(build.directory(), tool, all);
+        if (!result.well()) {
+            throw new SetupException(tool + ": " + result.complaint());
+        }
+        return result.out();
+    }
+
+    private String relative(String file) {
+        Path root = Path.of(build.sourceRoot()).normalize();
+        Path path = Path.of(file).normalize();
+        return (path.startsWith(root) ? root.relativize(path) : path).toString();
+    }
+}

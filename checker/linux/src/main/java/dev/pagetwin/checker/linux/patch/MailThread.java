@@ -1,0 +1,166 @@
+package dev.pagetwin.checker.linux.patch;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses the latest version of the patches in one mail thread. Subjects alone never make one mail a version of
+ * another: a collection of patches mixes the tags of many series.
+ */
+final class MailThread {
+    /** Above any number in a subject. */
+    private static final int UNNUMBERED = 10_000;
+
+    private final List<Mail> mails;
+    private final SortedMap<Integer, Mail> chosen = new TreeMap<>();
+
+    private MailThread(List<Mail> mails) {
+        this.mails = mails;
+    }
+
+    /** The patches to apply. They keep their order, except that those of one thread go by their numbers. */
+    static List<Mail> choose(List<Mail> mails, Notes notes) {
+        List<Mail> candidates = mails.stream()
+                .filter(mail -> mail.hasDiff() && !introduces(mail, mails))
+                .toList();
+        SortedMap<Integer, Mail> series = new TreeMap<>();
+        for (List<Integer> positions : threads(mails)) {
+            MailThread thread =
+                    new MailThread(positions.stream().map(mails::get).toList());
+            List<Mail> latest = thread.latest(candidates);
+            Iterator<Mail> next = latest.iterator();
+            for (int position : positions) {
+                Mail mail = mails.get(position);
+                if (latest.contains(mail) && next.hasNext()) {
+                    series.put(position, next.next());
+                } else if (mail.hasDiff() || !mail.subject().isReply()) {
+                    notes.add(Notes.Kind.LEFT_OUT, mail.subject().text());
+                } else {
+                    notes.add(Notes.Kind.LEFT_OUT, "replies without a diff");
+                }
+            }
+            if (positions.size() > 1) {
+                thread.missing().forEach(number -> notes.add(Notes.Kind.MISSING, number));
+            }
+        }
+        return List.copyOf(series.values());
+    }
+
+    /** The diff in a cover letter is an interdiff, unless the letter comes without its patches. */
+    private static boolean introduces(Mail mail, List<Mail> mails) {
+        return mail.subject().isCoverLetter()
+                && mails.stream()
+                        .map(Mail::subject)
+                        .anyMatch(other -> other.number() > 0 && other.inSeriesOf(mail.subject()));
+    }
+
+    /** The positions of the mails that are linked by their ids. */
+    private static List<List<Integer>> threads(List<Mail> mails) {
+        record Linked(Set<String> ids, List<Integer> positions) {}
+        List<Linked> threads = new ArrayList<>();
+        for (int i = 0; i < mails.size(); i++) {
+            Linked joined = new Linked(new HashSet<>(mails.get(i).references()), new ArrayList<>(List.of(i)));
+            if (!mails.get(i).id().isEmpty()) {
+                joined.ids().add(mails.get(i).id());
+            }
+            for (Iterator<Linked> earlier = threads.iterator(); earlier.hasNext(); ) {
+                Linked thread = earlier.next();
+                if (!Collections.disjoint(thread.ids(), joined.ids())) {
+                    joined.ids().addAll(thread.ids());
+                    joined.positions().addAll(thread.positions());
+                    earlier.remove();
+                }
+            }
+            threads.add(joined);
+        }
+        return threads.stream()
+                .map(thread -> thread.positions().stream().sorted().toList())
+                .toList();
+    }
+
+    private List<Mail> latest(List<Mail> candidates) {
+        List<Mail> withDiff = mails.stream().filter(candidates::contains).toList();
+        // A diff in a reply is a reviewer's suggestion, unless it is all there is.
+        boolean onlyReplies = withDiff.stream().allMatch(mail -> mail.subject().isReply());
+        List<Mail> pending = withDiff.stream()
+                .filter(mail -> onlyReplies || !mail.subject().isReply())
+                .sorted(Comparator.comparing(Mail::date))
+                .collect(Collectors.toCollection(ArrayList::new));
+        while (!pending.isEmpty()) {
+            Subject first = pending.get(0).subject();
+            if (first.total() <= 1) {
+                takeSingle(pending.remove(0));
+            } else {
+                List<Mail> posting = pending.stream()
+                        .filter(mail -> mail.subject().inSeriesOf(first))
+                        .toList();
+                pending.removeAll(posting);
+                takeNumbered(first, posting);
+            }
+        }
+        return List.copyOf(chosen.values());
+    }
+
+    /** A whole posting replaces all before it. Some of its patches alone replace those with their numbers. */
+    private void takeNumbered(Subject first, List<Mail> posting) {
+        boolean whole = IntStream.rangeClosed(1, first.total())
+                        .allMatch(number ->
+                                posting.stream().anyMatch(mail -> mail.subject().number() == number))
+                || mails.stream()
+                        .map(Mail::subject)
+                        .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
+        if (whole || place(mail -> mail.subject().total() == first.total()).isEmpty()) {
+            chosen.clear();
+        }
+        posting.forEach(mail -> chosen.put(mail.subject().number(), mail));
+    }
+
+    /**
+     * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it, or
+     * else all earlier versions. Any other patch is a follow-up.
+     */
+    private void takeSingle(Mail patch) {
+        Subject subject = patch.subject();
+        Predicate<Mail> outdated =
+                mail -> subject.posting().follows(mail.subject().posting());
+        Optional<Integer> place = place(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
+                .or(() -> chosen.values().stream()
+                        .filter(outdated.and(mail -> patch.distanceFrom(mail) > 0))
+                        .min(Comparator.comparingInt(patch::distanceFrom))
+                        .flatMap(answered -> place(answered::equals)));
+        if (place.isEmpty()) {
+            chosen.values().removeIf(outdated);
+        }
+        chosen.put(place.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
+    }
+
+    private Optional<Integer> place(Predicate<Mail> test) {
+        return chosen.entrySet().stream()
+                .filter(entry -> test.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    private List<String> missing() {
+        int total = chosen.values().stream()
+                .mapToInt(mail -> mail.subject().total())
+                .max()
+                .orElse(0);
+        return IntStream.rangeClosed(1, total)
+                .filter(number -> total > 1 && !chosen.containsKey(number))
+                .mapToObj(number -> number + "/" + total)
+                .toList();
+    }
+}

@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.linux.patch;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.target.BadInput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads a patch series and applies it to temporary copies of the files that it touches. */
+public final class SeriesReader {
+    private static final int SHORT_ID = 12;
+
+    private final Path tree;
+    private final Git git;
+    private final Versions versions;
+    private final Notes notes = new Notes();
+
+    private SeriesReader(Path tree, Path scratch) {
+        this.tree = tree;
+        this.git = new Git(scratch, scratch);
+        this.versions = new Versions(tree);
+    }
+
+    /**
+     * Never writes to the tree or its repository.
+     *
+     * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git range; null for the
+     *     uncommitted changes, which gives no patches if the tree is clean or not a checkout
+     * @throws BadInput if there is no patch, or with every hunk that fails in the first patch that does not apply
+     */
+    public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
+        try {
+            Path scratch = Files.createTempDirectory("pagetwin-series").toRealPath();
+            try {
+                return new SeriesReader(tree.toRealPath(), scratch).read(spec, stdin);
+            } finally {
+                Directories.delete(scratch);
+            }
+        } catch (IOException e) {
+            throw Directories.failed(tree, e);
+        }
+    }
+
+    private Series read(@Nullable String spec, InputStream stdin) throws IOException {
+        String name = spec == null ? "uncommitted changes" : spec.equals("-") ? "stdin" : spec;
+        if (spec == null) {
+            if (isCheckout()) {
+                new Repository(new Git(tree, git.scratch()), name).uncommitted(versions);
+            }
+        } else if (spec.equals("-")) {
+            apply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
+        } else if (!spec.isEmpty() && Files.isReadable(Path.of(spec))) {
+            apply(name, new PatchFiles(git, notes).read(Path.of(spec)));
+        } else if (!spec.matches(".*(\\.\\.(?!/).*|\\^!)")) {
+            throw new BadInput(
+                    spec + ": found no readable file, expected a diff, an mbox, a directory, - or a git range");
+        } else if (isCheckout()) {
+            new Repository(new Git(tree, git.scratch()), name).range(versions);
+        } else {
+            throw new BadInput(spec + ": found no .git in " + tree + ", expected a checkout for a git range");
+        }
+        return versions.series(name, notes.lines(), git);
+    }
+
+    private void apply(String name, List<List<Mail>> parts) throws IOException {
+        List<Mail> series = parts.stream()
+                .flatMap(mails -> MailThread.choose(mails, notes).stream())
+                .toList();
+        if (series.isEmpty()) {
+            throw new BadInput(name + ": found no patch, expected a unified diff or mails that hold one");
+        }
+        for (Mail mail : parts.stream().flatMap(List::stream).toList()) {
+            boolean coverLetter = mail.subject().isCoverLetter()
+                    && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
+            if (!mail.baseCommit().isEmpty() && (coverLetter || series.contains(mail))) {
+                compareBase(mail.baseCommit());
+            }
+        }
+        ScratchTree copy = new ScratchTree(tree, git.scratch(), notes);
+        for (int i = 0; i < series.size(); i++) {
+            String title = series.get(i).subject().title();
+            String where = "patch %d/%d (%s)".formatted(i + 1, series.size(), title);
+            try {
+                versions.patch(title, copy.apply(Diff.parse(series.get(i).diff())));
+            } catch (BadInput e) {
+                // Another base, or a patch that was left out, is often the cause.
+                throw new BadInput(Stream.concat(
+                                e.lines().stream().map(line -> where + ": " + line),
+                                notes.lines().stream().map(note -> name + ": " + note))
+                        .toList());
+            }
+        }
+    }
+
+    private void compareBase(String commit) throws IOException {
+        String name = commit.substring(0, Math.min(commit.length(), SHORT_ID));
+        if (!isCheckout()) {
+            notes.add(Notes.Kind.BASE, name + " was not compared: the tree is not a git checkout");
+            return;
+        }
+        Subprocess.Result trees = new Git(tree, git.scratch()).run("", "rev-parse", commit + "^{tree}", "HEAD^{tree}");
+        if (!trees.well()) {
+            notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
+        } else if (trees.out().lines().distinct().count() > 1) {
+            notes.add(Notes.Kind.BASE, name + " differs from the tree's HEAD");
+        }
+    }
+
+    private boolean isCheckout() {
+        return Files.exists(tree.resolve(".git"));
+    }
+}

@@ -1,0 +1,113 @@
+package dev.pagetwin.checker.linux.patch;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.host.Subprocess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Collects the files after each patch, and turns them into a series. */
+final class Versions {
+    static final Overlay.Entry ABSENT = new Overlay.Entry(Overlay.Kind.DELETED, "");
+
+    private final Path tree;
+    private final SortedMap<String, Overlay.Entry> current = new TreeMap<>();
+    private final Set<String> touched = new TreeSet<>();
+    private final List<Series.Patch> patches = new ArrayList<>();
+    private Overlay base = Overlay.NONE;
+
+    Versions(Path tree) {
+        this.tree = tree;
+    }
+
+    static Overlay.Entry read(Path file) throws IOException {
+        if (Files.isSymbolicLink(file)) {
+            return new Overlay.Entry(
+                    Overlay.Kind.SYMLINK, Files.readSymbolicLink(file).toString());
+        }
+        if (!Files.isRegularFile(file)) {
+            return ABSENT;
+        }
+        return new Overlay.Entry(
+                Files.isExecutable(file) ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE,
+                Files.readString(file, ISO_8859_1));
+    }
+
+    void base(Map<String, Overlay.Entry> files) throws IOException {
+        base = update(files);
+    }
+
+    void patch(String subject, Map<String, Overlay.Entry> files) throws IOException {
+        touched.addAll(files.keySet());
+        patches.add(new Series.Patch(subject, update(files)));
+    }
+
+    private Overlay update(Map<String, Overlay.Entry> files) throws IOException {
+        for (var file : files.entrySet()) {
+            if (file.getValue().equals(read(tree.resolve(file.getKey())))) {
+                current.remove(file.getKey());
+            } else {
+                current.put(file.getKey(), file.getValue());
+            }
+        }
+        return new Overlay(new TreeMap<>(current));
+    }
+
+    Series series(String description, List<String> notes, Git git) throws IOException {
+        List<Series.FileChange> changes = new ArrayList<>();
+        for (String path : touched) {
+            Overlay.Entry disk = read(tree.resolve(path));
+            String before = base.files().getOrDefault(path, disk).text();
+            String after = current.getOrDefault(path, disk).text();
+            if (!before.equals(after)) {
+                changes.add(new Series.FileChange(path, before, after, hunks(git, before, after)));
+            }
+        }
+        return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);
+    }
+
+    private static List<Series.Hunk> hunks(Git git, String before, String after) throws IOException {
+        Files.writeString(git.directory().resolve("before"), before, ISO_8859_1);
+        Files.writeString(git.directory().resolve("after"), after, ISO_8859_1);
+        Subprocess.Result diff = git.run(
+                "",
+                "diff",
+                "--no-index",
+                "--no-ext-diff",
+                "--no-color",
+                "--text",
+                "--histogram",
+                "--inter-hunk-context=0",
+                "-U0",
+                "before",
+                "after");
+        if (diff.code() != 1) {
+            throw new SetupException("git diff: " + Git.error(diff));
+        }
+        return Stream.of(diff.out().split("\n"))
+                .filter(line -> line.startsWith("@@ -"))
+                .map(Versions::hunk)
+                .toList();
+    }
+
+    static Series.Hunk hunk(String header) {
+        int[] numbers = Stream.of(header.split(" "))
+                .skip(1)
+                .limit(2)
+                .flatMap(
+                        side -> Stream.of((side.substring(1) + ",1").split(",")).limit(2))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+        return new Series.Hunk(numbers[0], numbers[1], numbers[2], numbers[3]);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.linux.html.KernelCexPage;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Turns a kernel's failures into files and test results. Of a possible security bug, results hold only the title.
+ *
+ * @param unreleased whether the failures are known to come from the patch under test, so that nothing is withheld
+ */
+record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, boolean unreleased) {
+    static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
+            + "has it, tell security@kernel.org before you publish anything.";
+
+    boolean withheld(Finding finding) {
+        return !unreleased && finding.failure().sensitive();
+    }
+
+    /** A name that differs between programs and reveals nothing about them. */
+    static String name(Finding finding) {
+        return String.format(
+                Locale.ROOT,
+                "%.60s-%08x",
+                finding.failure().title().toLowerCase(Locale.ROOT).replaceAll("\\W+", "-"),
+                finding.program().toString().hashCode());
+    }
+
+    Path path(Finding finding, String fileName) {
+        return (withheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
+    }
+
+    KernelCex cex(Finding finding, Path file) {
+        return new KernelCex(
+                kernel.release(),
+                kernel.pageSize(),
+                "pagetwin replay " + target.options() + " " + file.getFileName(),
+                finding);
+    }
+
+    /** Returns whether the file was written. */
+    boolean write(Finding finding, Path file) {
+        return context.tryWrite(() -> {
+            if (withheld(finding)) {
+                createPrivate(Directories.parent(file));
+            }
+            Output.write(file, cex(finding, file).print());
+        });
+    }
+
+    static void createPrivate(Path directory) {
+        try {
+            Directories.createPrivate(directory);
+        } catch (IOException e) {
+            throw new BadInput(directory + ": cannot be written, " + Output.reason(e));
+        }
+    }
+
+    /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */
+    KernelFailures of(Bug bug) {
+        return new KernelFailures(target, kernel, context, target.base() != null && bug.confirmed() && !bug.known());
+    }
+
+    TestResult replayed(String name, Bug bug) {
+        return of(bug).result(name, bug);
+    }
+
+    /** Writes the counterexample of a new bug. */
+    TestResult found(Bug bug) {
+        return of(bug).written(bug);
+    }
+
+    private TestResult written(Bug bug) {
+        Finding finding = bug.finding();
+        TestResult test = result(name(finding), bug);
+        if (bug.known()) {
+            return test;
+        }
+        Path file = path(finding, test.name() + Counterexamples.ENDING);
+        boolean written = write(finding, file);
+        if (withheld(finding)) {
+            // Not withCounterexample: the HTML report would copy the file.
+            return written ? test.withDetail(ADVICE + "\nwritten to " + file) : test;
+        }
+        KernelCex cex = cex(finding, file);
+        test = test.withHtml(() -> KernelCexPage.html(cex));
+        return written
+                ? test.withCounterexample(file)
+                        .withLocation(new TestResult.Location(
+                                file.toString(), 1, finding.failure().title(), List.of()))
+                : test.withDetail(cex.print());
+    }
+
+    private TestResult result(String name, Bug bug) {
+        Finding finding = bug.finding();
+        Failure failure = finding.failure();
+        boolean certain = bug.confirmed() || bug.known();
+        String seed = target.search().repeatable(context) ? ", found with --seed " + context.seed() : "";
+        String note = certain
+                ? ""
+                : "; not confirmed" + (target.base() == null ? "" : " as new") + " from a fresh boot" + seed;
+        // Without a reproducer, a pass of the base does not show that the patch is the cause.
+        Verdict verdict = certain || target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
+        TestResult test = withheld(finding)
+                ? TestResult.of(name, verdict, failure.title() + note)
+                        .withSignature(bug.signature().title())
+                        .withDetail(ADVICE)
+                : TestResult.of(name, verdict, failure.text() + note)
+                        .withSignature(bug.signature().toString())
+                        .withDetail(String.join("\n", KernelCex.listing(finding.program())) + "\n" + failure.detail());
+        return bug.known() ? test.asKnown() : test;
+    }
+}

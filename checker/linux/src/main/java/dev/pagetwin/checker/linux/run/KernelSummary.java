@@ -1,0 +1,315 @@
+package dev.pagetwin.checker.linux.run;
+
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Signature;
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.Gap;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Phrases;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Collects the results of a run on a kernel, and says what was tested and what was not. */
+final class KernelSummary {
+    static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
+
+    static final String SKIPPED = "skipped";
+
+    private static final int MAX_LINES = 12;
+    private static final int SKIPS_SHOWN = 5;
+    private static final int REASONS_SHOWN = 3;
+    private static final int KNOWN_SHOWN = 3;
+
+    /** Fewer judged calls say nothing about a kernel. */
+    private static final int MIN_CALLS = 100;
+
+    private final boolean verbose;
+    private final List<TestResult> tests = new ArrayList<>();
+    private final SummaryRows brief = new SummaryRows();
+    private final SummaryRows full = new SummaryRows();
+    /** Lines with a path, which must not be wrapped. */
+    private final List<String> unwrapped = new ArrayList<>();
+
+    private final Map<String, Long> counters = new LinkedHashMap<>();
+
+    KernelSummary(boolean verbose) {
+        this.verbose = verbose;
+    }
+
+    List<TestResult> tests() {
+        return tests;
+    }
+
+    RunResult result() {
+        return new RunResult(tests, lines());
+    }
+
+    /**
+     * The result with a sentence for its last line.
+     *
+     * @param passed what a pass says about the run; if empty, how many calls were made
+     */
+    RunResult concluded(List<TestResult> results, RunContext context, String passed) {
+        RunResult result = context.baseline().apply(new RunResult(results, lines()));
+        if (context.stop().requested()) {
+            result = result.interrupted();
+        }
+        JsonObject json = new JsonObject();
+        json.add("summary", Json.strings(fullLines()));
+        JsonObject numbers = new JsonObject();
+        counters.forEach((name, count) -> numbers.addProperty(name, count));
+        json.add("counters", numbers);
+        return new RunResult(result.tests(), result.summary(), sentence(result, passed), json, null);
+    }
+
+    private String sentence(RunResult result, String passed) {
+        return switch (result.verdict()) {
+            case FAIL -> {
+                List<String> titles = result.tests().stream()
+                        .filter(TestResult::isNewFailure)
+                        .map(test -> Signature.parse(test.signature()).title())
+                        .distinct()
+                        .toList();
+                yield "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(1, titles);
+            }
+            case INCONCLUSIVE, SKIP ->
+                result.tests().stream()
+                        .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
+                        .map(TestResult::message)
+                        .findFirst()
+                        .orElse("no test ran");
+            case PASS, REPRODUCED ->
+                passed.isEmpty()
+                        ? "no new failure in " + Phrases.count(counters.getOrDefault("calls", 0L), "call")
+                        : passed;
+        };
+    }
+
+    List<String> fullLines() {
+        return Stream.concat(full.lines().stream(), unwrapped.stream()).toList();
+    }
+
+    private List<String> lines() {
+        List<String> lines = new ArrayList<>(verbose ? full.lines() : brief.lines(MAX_LINES - unwrapped.size()));
+        lines.addAll(unwrapped);
+        if (verbose) {
+            counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        }
+        return lines;
+    }
+
+    void add(TestResult test) {
+        tests.add(test);
+    }
+
+    void line(String label, String text) {
+        brief.add(label, text);
+        full.add(label, text);
+    }
+
+    /** A line for --verbose and the reports. */
+    void detail(String label, String text) {
+        full.add(label, text);
+    }
+
+    private void counts(String label, String format, Object... values) {
+        detail(label, String.format(Locale.ROOT, format, values));
+    }
+
+    void problem(Path file, String text) {
+        unwrapped.add(Output.oneLine(file + ": " + text));
+    }
+
+    void unshrunk(Path file) {
+        unwrapped.add("a failure was not shrunk; written to " + file);
+    }
+
+    void written(Path file, boolean withheld) {
+        unwrapped.add("written to " + file);
+        if (withheld) {
+            KernelFailures.ADVICE.lines().forEach(unwrapped::add);
+        }
+    }
+
+    /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
+    boolean testable(Capabilities kernel) {
+        line("kernel", "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        boolean swaps = Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
+        if (swaps && kernel.has(Feature.MTE)) {
+            return true;
+        }
+        add(TestResult.of(
+                "kernel",
+                Verdict.INCONCLUSIVE,
+                swaps
+                        ? "the kernel has no MTE (see setup --kconfig)"
+                        : "the kernel cannot swap to zram, brd or loop (see --modules and setup --kconfig)"));
+        return false;
+    }
+
+    void replayed(List<TestResult> results) {
+        Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
+        results.forEach(test -> verdicts.merge(test.verdict(), 1, Integer::sum));
+        int skipped = verdicts.getOrDefault(Verdict.SKIP, 0);
+        brief.add("tested", Phrases.count(results.size() - skipped, "replayed counterexample"));
+        if (skipped > 0) {
+            brief.add(SKIPPED, Phrases.count(skipped, "counterexample") + " that this kernel cannot replay");
+        }
+        detail(
+                "replayed",
+                results.size() + " counterexamples"
+                        + verdicts.entrySet().stream()
+                                .map(entry -> ", " + entry.getValue() + " " + entry.getKey())
+                                .collect(Collectors.joining()));
+        results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail("SKIP", reason(skip)));
+    }
+
+    /** Failures of the base on programs that the patched kernel passes. */
+    void fixed(List<Finding> findings) {
+        List<String> names = findings.stream()
+                .map(finding -> finding.failure().sensitive()
+                        ? finding.failure().title()
+                        : finding.signature().toString())
+                .distinct()
+                .toList();
+        names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));
+        if (!names.isEmpty()) {
+            line("fixed", names.get(0) + (names.size() > 1 ? "; and " + (names.size() - 1) + " more, see --json" : ""));
+        }
+    }
+
+    void searched(Campaign campaign, Search.Result search) {
+        Statistics done = search.statistics();
+        long abandoned = done.group("abandoned ").values().stream()
+                .mapToLong(Long::longValue)
+                .sum();
+        brief.add(
+                "tested",
+                Phrases.count(done.get("calls"), "call") + ", " + Phrases.count(done.get("races"), "race") + ", "
+                        + Phrases.count(done.get("injected failures"), "injected failure"));
+        counts(
+                "searched",
+                "%,d calls of %d kinds, %,d programs (%,d abandoned), seed %d",
+                done.get("calls"),
+                done.group("call ").size(),
+                done.get("programs"),
+                abandoned,
+                campaign.seed());
+        counts(
+                "pages",
+                "%,d swapped out, %,d in, %,d to zswap, %,d migrated",
+                done.get("vmstat pswpout"),
+                done.get("vmstat pswpin"),
+                done.get("vmstat zswpout"),
+                done.get("vmstat pgmigrate_success"));
+        counts(
+                "stress",
+                "%,d races (%,d on two CPUs), %,d injected failures",
+                done.get("races"),
+                done.get("races on two CPUs"),
+                done.get("injected failures"));
+        counts(
+                "checks",
+                "%,d of results, %,d for leaks, %,d of contpte blocks",
+                done.get("calls") - done.get("calls unchecked"),
+                done.get("leak checks"),
+                done.get("contpte checks"));
+        List<String> known = tests.stream()
+                .filter(TestResult::known)
+                .map(test -> Signature.parse(test.signature()).title())
+                .distinct()
+                .toList();
+        if (!known.isEmpty()) {
+            brief.add("known", Phrases.first(KNOWN_SHOWN, known));
+            detail("known", String.join(", ", known));
+        }
+        skipped(skips(campaign.kernel(), done));
+        counters.putAll(done.group(""));
+        if (search.errors().isEmpty() && search.bugs().stream().allMatch(Bug::known)) {
+            String judged = done.get("calls") + " calls judged, " + abandoned + " of " + done.get("programs")
+                    + " programs abandoned";
+            add(
+                    done.get("calls") < MIN_CALLS || 2 * abandoned > done.get("programs")
+                            ? TestResult.of("search", Verdict.INCONCLUSIVE, "only " + judged)
+                            : TestResult.of("search", Verdict.PASS, judged));
+        }
+    }
+
+    /** With {@code gaps}, the default summary too lists the built lines that never ran. */
+    void covered(CoverageReport report, boolean gaps) {
+        line("coverage", report.summary());
+        for (Gap gap : report.gaps()) {
+            detail("untested", gap.text());
+            if (gaps) {
+                brief.add("untested", gap.text());
+            }
+        }
+        report.places(Status.NOT_BUILT).forEach(place -> line("untested", "not built, " + place));
+        report.places(Status.FOLDED).forEach(place -> line("uncounted", place));
+        report.places(Status.EXEMPT).forEach(place -> line("uncounted", place));
+    }
+
+    private static List<TestResult> skips(Capabilities kernel, Statistics done) {
+        Map<String, String> reasons = new LinkedHashMap<>();
+        if (!kernel.countsSlabs()) {
+            reasons.put("leaks of saved tags", NO_SLABS);
+        }
+        kernel.missing().forEach((feature, reason) -> reasons.put(feature.text(), reason));
+        String unreached = "not reached within the budget";
+        for (String device : Arg.SWAP.words()) {
+            if (done.get("swap " + device) == 0 && kernel.lacks(Program.parse("setup swap=" + device)) == null) {
+                reasons.put("swap=" + device, unreached);
+            }
+        }
+        if (done.get("races on two CPUs") == 0) {
+            reasons.putIfAbsent(Feature.TWO_CPUS.text(), unreached);
+        }
+        done.group("muted ").keySet().forEach(title -> reasons.put(title, "a known leak hid it for part of the run"));
+        if (done.get("boots without zswap") == 0) {
+            reasons.put("a boot without zswap", unreached);
+        }
+        if (done.get("boots with zswap") == 0 || done.get("vmstat zswpout") == 0) {
+            reasons.putIfAbsent(Feature.ZSWAP.text(), unreached);
+        }
+        return reasons.entrySet().stream()
+                .map(entry -> TestResult.of(entry.getKey(), Verdict.SKIP, entry.getValue()))
+                .toList();
+    }
+
+    private void skipped(List<TestResult> skips) {
+        tests.addAll(skips);
+        skips.forEach(skip -> detail("SKIP", reason(skip)));
+        if (skips.size() <= REASONS_SHOWN) {
+            skips.forEach(skip -> brief.add(SKIPPED, reason(skip)));
+        } else {
+            List<String> names = skips.stream().map(TestResult::name).toList();
+            brief.add(SKIPPED, Phrases.first(SKIPS_SHOWN, names) + "; --verbose gives the reasons");
+        }
+    }
+
+    private static String reason(TestResult skip) {
+        return skip.name() + ": " + skip.message();
+    }
+}

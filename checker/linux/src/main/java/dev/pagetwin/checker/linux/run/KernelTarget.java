@@ -1,0 +1,62 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.Target;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A whole kernel under QEMU.
+ *
+ * @param base the kernel without the patch under test, or null: a failure that it has too is known
+ * @param options the options that select this kernel, for the replay command
+ * @param known the baselines to use if the user gives none
+ * @param regressions the counterexamples that a check replays first
+ * @param failFast whether the search ends at the first new failure that is confirmed
+ */
+public record KernelTarget(
+        VmConfig vm,
+        @Nullable VmConfig base,
+        String options,
+        List<Path> known,
+        SearchSettings search,
+        List<Path> regressions,
+        boolean verbose,
+        boolean failFast)
+        implements Target {
+
+    /** The committed baseline of a release's series, if there is one. */
+    public static List<Path> knownIn(String release) {
+        Path file = Counterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
+        return Files.isRegularFile(file) ? List.of(file) : List.of();
+    }
+
+    /** Where possible security bugs go, unless the patch under test is shown to cause them. */
+    Path privateDirectory() {
+        return search.cache().privateDirectory();
+    }
+
+    @Override
+    public RunResult check(RunContext context) {
+        KernelSummary summary = new KernelSummary(verbose);
+        KernelRun.run(this, context, summary, run -> run.check(coverage -> false));
+        return summary.concluded(summary.tests(), context, "");
+    }
+
+    @Override
+    public RunResult replay(List<Path> files, RunContext context) {
+        List<KernelInput> inputs = files.stream().map(KernelInput::read).toList();
+        return KernelRun.run(this, context, run -> run.replay(inputs)).result();
+    }
+
+    @Override
+    public RunResult shrink(Path file, RunContext context) {
+        KernelInput.Calls calls = KernelInput.readCalls(file);
+        return KernelRun.run(this, context, run -> run.shrink(calls, file)).result();
+    }
+}

@@ -1,0 +1,343 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.linux.build.KernelBuilder;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.Knob;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.html.PatchPage;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.patch.SeriesReader;
+import dev.pagetwin.checker.report.Phrases;
+import dev.pagetwin.checker.stop.Unsupported;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One command on a {@link LinuxTarget}. */
+final class LinuxRun {
+    private final LinuxTarget target;
+    private final LinuxTarget.Request request;
+    private final RunContext context;
+    private final KernelSummary summary;
+    private final CoverageGate gate;
+    private final Series series;
+    private final LinuxKernels kernels;
+    private final @Nullable Build baseBuild;
+    private final Build patched;
+    private final Stacks stacks;
+
+    /** A base kernel that boots. */
+    private record Base(Build build, VmConfig vm, Capabilities kernel) {}
+
+    /** Applies and builds the series, so that bad input is reported before anything boots. */
+    LinuxRun(LinuxTarget target, RunContext context) {
+        this.target = target;
+        this.request = target.request();
+        this.context = context;
+        summary = new KernelSummary(request.verbose());
+        gate = new CoverageGate(request.failUnder());
+        series = SeriesReader.read(request.tree(), request.patch(), System.in);
+        kernels = new LinuxKernels(target, series, context);
+        int patches = series.patches().size();
+        summary.line(
+                "series",
+                patches == 0
+                        ? "none: testing the tree itself"
+                        : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
+        series.notes().forEach(note -> summary.line("series", note));
+        if (patches > 0) {
+            kernels.compileChanged();
+        }
+        Build base = null;
+        BadInput broken = null;
+        try {
+            OverallProgress.stage(context, 0.3);
+            base = patches == 0 ? null : kernels.build(series.base());
+        } catch (BadInput e) {
+            broken = e;
+            summary.line("base", "does not build, so failures cannot be blamed on the series");
+        }
+        baseBuild = base;
+        try {
+            OverallProgress.stage(context, 0.2);
+            patched = kernels.build(series.patched());
+        } catch (BadInput e) {
+            if (broken != null && KernelBuilder.isCompileError(broken)) {
+                throw new Unsupported(
+                        "INCONCLUSIVE: the tree does not build without the series either\n" + broken.getMessage());
+            }
+            throw e;
+        }
+        stacks = new Stacks(patched, target.setup().toolchain());
+        summary.detail(
+                "build",
+                Phrases.count(patched.compiled() + (base == null ? 0 : base.compiled()), "file") + " compiled");
+        Path config = request.config();
+        summary.line(
+                "config",
+                (config == null ? "default" : config.toString())
+                        + (request.debug() ? ", debug" : "")
+                        + patched.notes().stream().map(note -> "; " + note).collect(Collectors.joining()));
+    }
+
+    RunResult check() {
+        if (series.patches().isEmpty()) {
+            budget();
+            return alone(run -> run.check(ran -> false), "");
+        }
+        PatchCoverage coverage = coverage();
+        CoverageReport unrun = coverage.lines(new BitSet());
+        if (!coverage.changesCode()
+                || unrun.nothingBuilt()
+                        && coverage.marks().isEmpty()
+                        && gate.judge(unrun).verdict() != Verdict.PASS) {
+            summary.line("kernel", "Linux " + LinuxKernels.release(patched) + ", not booted");
+            return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
+        }
+        budget();
+        Base base = bootBase();
+        return compare(base, coverage, run -> {
+            run.check(ran -> gate.wantsMoreSearch(coverage.measure(ran)));
+            if (base != null) {
+                run.findFixed(() -> failuresOf(base));
+            }
+        });
+    }
+
+    RunResult replay(List<KernelInput> inputs) {
+        return series.patches().isEmpty()
+                ? alone(run -> run.replay(inputs), "no new failure in the replayed counterexamples")
+                : compare(bootBase(), coverage(), run -> run.replay(inputs));
+    }
+
+    RunResult shrink(KernelInput.Calls input, Path file) {
+        KernelRun.run(kernel(kernels.vm(patched), bootBase()), context, summary, run -> run.shrink(input, file));
+        return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from a fresh boot");
+    }
+
+    private void budget() {
+        Duration time = context.budget().time();
+        Long steps = context.budget().steps();
+        summary.detail(
+                "budget",
+                time != null
+                        ? time.toSeconds() + " s"
+                        : String.format(Locale.ROOT, "%,d calls", steps == null ? KernelRun.DEFAULT_CALLS : steps));
+    }
+
+    private PatchCoverage coverage() {
+        context.progress().at("reading line numbers", 0, 0);
+        List<String> settings = Stream.concat(
+                        request.settings().stream().map(Setting::path),
+                        Stream.of(request.append().split("\\s+")))
+                .toList();
+        PatchCoverage coverage =
+                PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings);
+        for (Knob knob : coverage.knobs()) {
+            String state = !knob.writable() ? "read-only" : knob.isAmong(settings) ? "set" : "not set";
+            summary.line("knobs", knob.name() + " (" + knob.kind().text() + ", " + state + ")");
+        }
+        return coverage;
+    }
+
+    private @Nullable Base bootBase() {
+        Build build = baseBuild;
+        if (build == null) {
+            return null;
+        }
+        VmConfig vm = kernels.vm(build);
+        context.progress().at("booting the base", 0, 0);
+        try (Runner runner = new Runner(vm)) {
+            Map<Setting, String> refused = runner.refusedSettings();
+            refused.forEach((setting, error) -> summary.line("base", "runs without --set " + setting + ": " + error));
+            List<Setting> taken = vm.settings().stream()
+                    .filter(setting -> !refused.containsKey(setting))
+                    .toList();
+            return new Base(build, vm.withSettings(taken), Probe.features(runner));
+        } catch (GuestException | Runner.Crash e) {
+            summary.line("base", "does not boot: " + e.getMessage());
+            return null;
+        }
+    }
+
+    private List<KernelCex> failuresOf(Base base) {
+        List<KernelCex> failures = BaseFailures.of(base.build(), kernel(base.vm(), null), context);
+        if (failures == null) {
+            summary.line(KernelSummary.SKIPPED, "the check for fixed failures: the search of the base did not finish");
+            return List.of();
+        }
+        List<KernelCex> repeatable = failures.stream()
+                .filter(cex -> PatchVerdict.canShowFix(cex.finding()))
+                .toList();
+        if (repeatable.size() < failures.size()) {
+            summary.line(
+                    KernelSummary.SKIPPED,
+                    Phrases.count(failures.size() - repeatable.size(), "intermittent failure")
+                            + " of the base in the check for fixes");
+        }
+        return repeatable;
+    }
+
+    private KernelTarget kernel(VmConfig vm, @Nullable Base base) {
+        List<Path> known = series.patches().isEmpty()
+                ? KernelTarget.knownIn(LinuxKernels.release(patched))
+                : Directories.files(Counterexamples.directory().resolve("known"));
+        // The search of the base is cached, so it must be complete.
+        boolean failFast = request.failFast() && vm.image().equals(patched.image());
+        return new KernelTarget(
+                vm,
+                base == null ? null : base.vm(),
+                request.words(),
+                known,
+                target.search(),
+                target.regressions(),
+                request.verbose(),
+                failFast);
+    }
+
+    private RunResult alone(Consumer<KernelRun> command, String passed) {
+        writeLcov(CoverageReport.EMPTY);
+        KernelRun.run(kernel(kernels.vm(patched), null), context, summary, command);
+        return summary.concluded(summary.tests().stream().map(this::withLines).toList(), context, passed);
+    }
+
+    private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
+        KernelTarget kernel = kernel(kernels.vm(patched).withMarks(coverage.marks()), base);
+        KernelRun.Done done = KernelRun.run(kernel, context, summary, command);
+        OverallProgress.stage(context, 0.9);
+        CoverageReport report = coverage.measure(done.coverage());
+        Capabilities features = done.kernel();
+        List<TestResult> lost =
+                base == null || features == null ? List.of() : PatchVerdict.lostFeatures(base.kernel(), features);
+        List<TestResult> found = new ArrayList<>(lost);
+        context.baseline().apply(done.result()).tests().forEach(test -> found.add(withLines(test)));
+        List<TestResult> tests = new ArrayList<>();
+        Set<String> explained = new HashSet<>();
+        for (TestResult test : found) {
+            Finding finding = done.regressions().get(test.name());
+            if (base == null) {
+                tests.add(PatchVerdict.withoutBase(test));
+            } else if (finding != null
+                    && features != null
+                    && (explained.add(finding.failure().title()) || test.counterexample() != null)) {
+                tests.add(explain(test, finding, coverage, new KernelFailures(kernel, features, context, true)));
+            } else {
+                boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
+                TestResult told =
+                        atBoot ? new PatchReport(series, context).explainBoot(test, blameAtBoot(test, base)) : test;
+                tests.add(told.isNewFailure() ? PatchReport.atLine(told, "Divergence", report, any -> true) : told);
+            }
+        }
+        if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
+            tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
+        }
+        return covered(tests, report, "no new failure; " + report.linesRan());
+    }
+
+    private TestResult withLines(TestResult test) {
+        return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
+    }
+
+    private TestResult explain(TestResult test, Finding finding, PatchCoverage coverage, KernelFailures failures) {
+        Failure failure = finding.failure();
+        Finding located = new Finding(finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
+        Path file = test.counterexample();
+        return new PatchReport(series, context)
+                .explain(
+                        test,
+                        failures.cex(located, file == null ? Path.of(test.name()) : file),
+                        coverage.lines(instructions(failures, finding)),
+                        PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding, failures.kernel())));
+    }
+
+    /** Those of a run that fails, which the first one after a boot may not. */
+    private static BitSet instructions(KernelFailures failures, Finding finding) {
+        try (Runner runner = new Runner(failures.target().vm())) {
+            return Replayer.replay(runner, failures.kernel(), finding).trace().coverage();
+        } catch (GuestException | Runner.Crash e) {
+            return new BitSet();
+        }
+    }
+
+    private Verdict after(Series.Patch patch, Finding finding, Capabilities features) {
+        try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
+            Failure failure = Replayer.replay(runner, features, finding).failure();
+            // The program may also meet an unrelated bug of the base.
+            return failure != null && finding.failure().excusedBy(failure) ? Verdict.FAIL : Verdict.PASS;
+        } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
+            return Verdict.SKIP;
+        }
+    }
+
+    private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
+        return PatchVerdict.firstFailing(series.patches(), one -> {
+            try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
+                return PatchVerdict.atBoot(failure, base.kernel(), Probe.features(runner));
+            } catch (Runner.Crash crash) {
+                return PatchVerdict.atBoot(failure, base.kernel(), null);
+            } catch (BadInput | Unsupported | GuestException e) {
+                return Verdict.SKIP;
+            }
+        });
+    }
+
+    private RunResult covered(List<TestResult> results, CoverageReport report, String passed) {
+        writeLcov(report);
+        List<TestResult> tests = new ArrayList<>(results);
+        TestResult coverage = gate.judge(report);
+        tests.add(coverage);
+        // A failure ends the search early, and a shortfall is explained below the summary.
+        summary.covered(
+                report, coverage.verdict() == Verdict.PASS && tests.stream().noneMatch(TestResult::isNewFailure));
+        RunResult result = summary.concluded(tests, context, passed);
+        result.json().add("coverage", report.json());
+        List<String> failures = result.tests().stream()
+                .filter(TestResult::isNewFailure)
+                .map(test -> test.name() + "\n" + test.text() + "\n" + test.detail())
+                .toList();
+        return new RunResult(
+                result.tests(),
+                result.summary(),
+                result.conclusion(),
+                result.json(),
+                verdict -> PatchPage.html(verdict, summary.fullLines(), failures, report));
+    }
+
+    private void writeLcov(CoverageReport report) {
+        Path file = request.lcov();
+        if (file != null) {
+            context.tryWrite(() -> Output.write(file, report.lcov()));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.stop.Unsupported;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.Target;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A kernel tree and a patch series: both versions are built, and the patched one is tested against its base.
+ *
+ * @param regressions the counterexamples that a check replays first
+ */
+public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions)
+        implements Target {
+    /**
+     * The user's options.
+     *
+     * @param patch null for the tree's uncommitted changes
+     * @param words the options that select this kernel, for the replay command
+     */
+    public record Request(
+            Path tree,
+            @Nullable String patch,
+            @Nullable Path config,
+            boolean debug,
+            String append,
+            List<Setting> settings,
+            String words,
+            int failUnder,
+            @Nullable Path lcov,
+            boolean verbose,
+            boolean failFast) {}
+
+    KernelCache cache() {
+        return search.cache();
+    }
+
+    @Override
+    public RunResult check(RunContext context) {
+        return run(context, LinuxRun::check);
+    }
+
+    @Override
+    public RunResult replay(List<Path> files, RunContext context) {
+        List<KernelInput> inputs =
+                files.stream().map(this::notThePatch).map(KernelInput::read).toList();
+        return run(context, run -> run.replay(inputs));
+    }
+
+    @Override
+    public RunResult shrink(Path file, RunContext context) {
+        KernelInput.Calls calls = KernelInput.readCalls(notThePatch(file));
+        return run(context, run -> run.shrink(calls, file));
+    }
+
+    private Path notThePatch(Path file) {
+        if (file.toString().equals("-") && "-".equals(request.patch())) {
+            throw new BadInput("--patch: found -, expected a file when standard input holds the counterexample");
+        }
+        return file;
+    }
+
+    private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
+        try {
+            return command.apply(new LinuxRun(this, OverallProgress.in(context)));
+        } catch (SetupException e) {
+            throw context.stop().requested()
+                    ? new Unsupported("INCONCLUSIVE: interrupted during setup")
+                    : new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+}

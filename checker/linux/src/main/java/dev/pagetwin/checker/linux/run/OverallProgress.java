@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.target.RunContext;
+
+/**
+ * One measure of progress for all stages of a run on a kernel, which never goes backwards. Which stages will run is not
+ * known in advance, so each gets a share of what is left.
+ */
+final class OverallProgress implements Progress {
+    private static final long SCALE = 10_000;
+
+    private final Progress shown;
+    private double position;
+    private double from;
+    private double length;
+
+    OverallProgress(Progress shown) {
+        this.shown = shown;
+    }
+
+    /** The same context, with its progress measured this way. */
+    static RunContext in(RunContext context) {
+        return context.progress() instanceof OverallProgress
+                ? context
+                : context.withProgress(new OverallProgress(context.progress()));
+    }
+
+    /** Begins a stage that takes about this share of the remaining time. */
+    static void stage(RunContext context, double share) {
+        if (context.progress() instanceof OverallProgress overall) {
+            overall.stage(share);
+        }
+    }
+
+    synchronized void stage(double share) {
+        from = position;
+        length = share * (1 - position);
+    }
+
+    @Override
+    public synchronized void at(String what, long done, long all) {
+        position = Math.max(position, from + (all == 0 ? 0 : length * Math.min(done, all) / all));
+        shown.at(what, (long) (SCALE * position), SCALE);
+    }
+}

@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.text.CReproducer;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.text.KernelCexText;
+import dev.pagetwin.checker.linux.coverage.ChangedLine;
+import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.HunkCoverage;
+import dev.pagetwin.checker.linux.html.KernelCexPage;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.report.Wrap;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.TestResult;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Ties a regression to the series: the changed code that ran, the first failing patch, and a report to reply with. */
+record PatchReport(Series series, RunContext context) {
+    private static final int WIDTH = 78;
+
+    /**
+     * Writes the report and the C reproducer next to the test's counterexample, if it has one.
+     *
+     * @param ran the coverage of the failing program
+     */
+    TestResult explain(TestResult test, KernelCex cex, CoverageReport ran, PatchVerdict.Culprit culprit) {
+        String functions = ran.functionsThatRan();
+        List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        lines.addAll(
+                wrap("Changed code that ran in this program: " + (functions.isEmpty() ? "none recorded" : functions)));
+        Path file = test.counterexample();
+        if (file != null) {
+            Path report = file.resolveSibling(test.name() + ".txt");
+            Path reproducer = file.resolveSibling(test.name() + ".c");
+            List<String> body = new ArrayList<>(KernelCexText.lines(cex));
+            body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
+            if (context.tryWrite(() -> {
+                Output.write(report, text(lines, body));
+                Output.write(reproducer, CReproducer.of(cex));
+            })) {
+                lines.addAll(List.of("report: " + report, "C reproducer: " + reproducer));
+            }
+        }
+        return atLine(
+                        withLines(test, lines),
+                        cex.finding().failure().title(),
+                        ran,
+                        hunk -> series.comesFrom(culprit.index(), hunk.file(), hunk.hunk()))
+                .withHtml(() -> KernelCexPage.html(cex));
+    }
+
+    /** Writes the report of a failure that needs no program: a crash at boot, or a lost feature. */
+    TestResult explainBoot(TestResult test, PatchVerdict.Culprit culprit) {
+        List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
+        List<String> body = new ArrayList<>(wrap(test.name() + ": " + test.text()));
+        test.detail().lines().forEach(body::add);
+        Path report = context.out().resolve(test.name().replaceAll("\\W+", "-") + ".txt");
+        if (context.tryWrite(() -> Output.write(report, text(lines, body)))) {
+            lines.add("report: " + report);
+        }
+        return withLines(test, lines);
+    }
+
+    private String text(List<String> blame, List<String> body) {
+        return Stream.of(
+                        wrap("pagetwin found a failure with " + series.description()
+                                + " applied. The base kernel does not fail this way."),
+                        blame,
+                        body)
+                .map(paragraph -> String.join("\n", paragraph) + "\n")
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static TestResult withLines(TestResult test, List<String> lines) {
+        String detail = test.detail().stripTrailing();
+        return test.withDetail((detail.isEmpty() ? "" : detail + "\n") + String.join("\n", lines));
+    }
+
+    /** Points at a line that ran, if any did. A suspect hunk comes first, then the one with the most lines that ran. */
+    static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
+        return ran.hunks().stream()
+                .max(Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
+                        .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
+                        .thenComparing(hunk -> !hunk.lines().isEmpty())
+                        .thenComparing(suspect::test)
+                        .thenComparing(hunk -> hunk.count(Status.RAN)))
+                .map(hunk -> test.withLocation(new TestResult.Location(
+                        hunk.file().path(),
+                        hunk.lines().stream()
+                                .filter(ChangedLine::ran)
+                                .map(ChangedLine::number)
+                                .findFirst()
+                                .orElse(hunk.line()),
+                        rule,
+                        List.of())))
+                .orElse(test);
+    }
+
+    private static List<String> wrap(String text) {
+        return Wrap.words("", Output.oneLine(text), WIDTH);
+    }
+}

@@ -1,0 +1,42 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.campaign.ClusterEngine;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.target.RunContext;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Where the search on a kernel starts and runs.
+ *
+ * @param mirror where a worker of the cluster fetches QEMU, if it has none
+ * @param seeded whether the user chose the seed
+ * @param resume the directory of {@code --resume}, or null
+ * @param cluster null to search in this process
+ */
+public record SearchSettings(
+        KernelCache cache,
+        Mirror mirror,
+        boolean seeded,
+        @Nullable Path resume,
+        @Nullable Cluster cluster) {
+    int width(RunContext context) {
+        Integer threads = context.threads();
+        if (threads != null) {
+            return threads;
+        }
+        return cluster == null ? Runtime.getRuntime().availableProcessors() : cluster.cores();
+    }
+
+    Search.Engine engine(int width) {
+        return cluster == null ? new Search.Threads(width) : new ClusterEngine(cluster, width, cache, mirror);
+    }
+
+    /** Whether the same options give the same search again. */
+    boolean repeatable(RunContext context) {
+        return seeded && resume == null && context.budget().time() == null;
+    }
+}

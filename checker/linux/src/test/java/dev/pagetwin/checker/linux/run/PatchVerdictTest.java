@@ -1,0 +1,169 @@
+package dev.pagetwin.checker.linux.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Sandbox;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.target.Baseline;
+import dev.pagetwin.checker.target.Budget;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PatchVerdictTest {
+    private static final Capabilities KERNEL = new Capabilities("6.12", 4096, Map.of(), true);
+
+    @TempDir
+    Path temp;
+
+    private static int exitCode(TestResult... tests) {
+        return new RunResult(List.of(tests), List.of()).verdict().exitCode();
+    }
+
+    @Test
+    void onlyAFeatureOfTheBaseCanBeLost() {
+        Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
+        assertThat(PatchVerdict.lostFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
+        assertThat(PatchVerdict.lostFeatures(less, less)).isEmpty();
+        assertThat(PatchVerdict.lostFeatures(less, KERNEL)).isEmpty();
+    }
+
+    @Test
+    void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
+        Capabilities less = KERNEL.without(Feature.ZSWAP_STORE, "zswpout" + Capabilities.NO_EFFECT);
+        assertThat(exitCode(PatchVerdict.lostFeatures(KERNEL, less).get(0))).isEqualTo(3);
+    }
+
+    @Test
+    void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
+        Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
+        TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);
+        TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
+        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.FAIL, Verdict.SKIP);
+        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.FAIL);
+    }
+
+    @Test
+    void aRaceCannotShowAFix() {
+        assertThat(PatchVerdict.canShowFix(crash())).isTrue();
+        assertThat(PatchVerdict.canShowFix(
+                        new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
+                .isFalse();
+    }
+
+    @Test
+    void norCanAReadOfStaleMemory() {
+        var value = new Violation.Mismatch(Violation.Kind.WRONG_DATA, 0, 0, 2, List.of(1L));
+        Failure failure = new Failure(Failure.Source.OBSERVATION, "wrong data", 1, "made up", "", value);
+        assertThat(PatchVerdict.canShowFix(new Finding(crash().program(), failure)))
+                .isFalse();
+    }
+
+    @Test
+    void aBrokenBaseLeavesFailuresInconclusive() {
+        assertThat(exitCode(PatchVerdict.withoutBase(found(true, false)))).isEqualTo(3);
+        assertThat(exitCode(PatchVerdict.withoutBase(found(true, true)))).isZero();
+    }
+
+    @Test
+    void theFirstFailingPatchIsNamedWithItsUncertainty() {
+        assertThat(firstFailing("FAIL", "PASS", "FAIL")).isEqualTo("1/3 FAIL");
+        assertThat(firstFailing("PASS", "FAIL", "FAIL")).isEqualTo("2/3 FAIL");
+        assertThat(firstFailing("SKIP", "PASS", "last")).isEqualTo("3/3 last");
+        assertThat(firstFailing("PASS", "SKIP", "last")).startsWith("3/3 last (or an earlier one from 2 on");
+    }
+
+    private static String firstFailing(String... verdicts) {
+        return PatchVerdict.firstFailing(
+                        Stream.of(verdicts)
+                                .map(name -> new Series.Patch(name, Overlay.NONE))
+                                .toList(),
+                        patch -> Verdict.valueOf(patch.subject()))
+                .text();
+    }
+
+    @Test
+    void aCrashReachesTheOutputOnlyOnceThePatchIsShownToCauseIt() {
+        new KernelMonitor(failures().context(), failures(), round -> {}).save(crash());
+        assertThat(exitCode(found(false, false))).isEqualTo(3);
+        assertThat(found(true, true).detail()).doesNotContain("mmap");
+        assertThat(temp.resolve("out")).doesNotExist();
+        assertThat(found(true, false).counterexample()).hasParent(temp.resolve("out"));
+    }
+
+    @Test
+    void aShrunkFailureIsOnDiskUntilTheFinalOnesAreWritten() {
+        KernelMonitor monitor = new KernelMonitor(failures().context(), failures(), round -> {});
+        Bug bug = new Bug(crash().signature(), crash(), true, false, 1);
+        Search.Result result = new Search.Result(List.of(bug), new Statistics(), new BitSet(), Corpus.EMPTY, List.of());
+        monitor.found(bug);
+        monitor.checkpoint(result);
+        assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
+        Path written = failures().found(bug).counterexample();
+        monitor.end(result);
+        assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
+    }
+
+    private static Finding crash() {
+        return new Finding(
+                Program.parse("setup\nmmap"),
+                new Failure(Failure.Source.CRASH, "WARNING in example", 1, "made up", "", null));
+    }
+
+    private TestResult found(boolean confirmed, boolean known) {
+        return failures().found(new Bug(crash().signature(), crash(), confirmed, known, 1));
+    }
+
+    private KernelFailures failures() {
+        VmConfig vm = new VmConfig(Sandbox.NONE, temp, temp, temp, temp, 96, 1, "", new BitSet());
+        return new KernelFailures(
+                new KernelTarget(
+                        vm,
+                        vm,
+                        "",
+                        List.of(),
+                        new SearchSettings(
+                                KernelCache.at(temp), new Mirror(null, Mirror.KEYRING, false), false, null, null),
+                        List.of(),
+                        false,
+                        false),
+                KERNEL,
+                new RunContext(
+                        Budget.DEFAULT,
+                        1,
+                        null,
+                        temp.resolve("out"),
+                        Progress.NONE,
+                        Stop.NEVER,
+                        Baseline.NONE,
+                        line -> {}),
+                false);
+    }
+}
