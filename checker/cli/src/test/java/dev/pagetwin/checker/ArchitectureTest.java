@@ -16,12 +16,22 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Arrows run one way: cli → search, shrink, cex, report → twin → spec, impl. Spec and impl share only ids. */
 class ArchitectureTest {
+    private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
     private static final String ABSTRACTION = "dev.pagetwin.checker.twin.Abstraction";
 
@@ -71,8 +81,42 @@ class ArchitectureTest {
                 .check(HOUSE);
     }
 
+    /** Reads the sources, so that it also sees the modules and benchmarks that only a profile compiles. */
+    @Test
+    void noPackageIsSplitAcrossModules() throws IOException {
+        Map<Path, Set<Path>> modules = new TreeMap<>();
+        for (Path module : directories(List.of(ROOT, ROOT.resolve("checker")))) {
+            for (Path sourceSet : directories(List.of(module.resolve("src")))) {
+                if (!sourceSet.endsWith("test")) {
+                    packagesIn(sourceSet)
+                            .forEach(name -> modules.computeIfAbsent(name, key -> new TreeSet<>()).add(module.getFileName()));
+                }
+            }
+        }
+        assertThat(modules).containsKey(Path.of("java/dev/pagetwin/checker/spark"));
+        modules.values().removeIf(owners -> owners.size() == 1);
+        assertThat(modules).isEmpty();
+    }
+
+    private static List<Path> directories(List<Path> parents) {
+        return parents.stream()
+                .map(parent -> parent.toFile().listFiles(File::isDirectory))
+                .filter(Objects::nonNull)
+                .flatMap(Stream::of)
+                .map(File::toPath)
+                .toList();
+    }
+
+    private static List<Path> packagesIn(Path sourceSet) throws IOException {
+        try (Stream<Path> files = Files.walk(sourceSet)) {
+            return files.filter(file -> file.toString().endsWith(".java"))
+                    .map(file -> sourceSet.relativize(file.getParent()))
+                    .toList();
+        }
+    }
+
     private static DescribedPredicate<JavaClass> inModule(String module) {
-        Path sources = Path.of(System.getProperty("pagetwin.root"), "checker", module, "src/main/java");
+        Path sources = ROOT.resolve(Path.of("checker", module, "src/main/java"));
         return DescribedPredicate.describe(
                 "in " + module,
                 c -> c.getName().startsWith("dev.pagetwin.checker.")

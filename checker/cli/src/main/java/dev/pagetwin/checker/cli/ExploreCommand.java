@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.options.DesignChoice;

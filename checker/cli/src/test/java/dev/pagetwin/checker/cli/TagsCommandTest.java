@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.pagetwin.checker.report.Wrap;
 import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.text.Wrap;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.fuzz;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.twin.Design;

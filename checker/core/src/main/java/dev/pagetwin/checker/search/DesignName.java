@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.search;
 
-import dev.pagetwin.checker.bug.Catalogue;
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.Catalogue;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.twin.Design;
 import java.io.Serializable;
 import java.nio.file.Path;

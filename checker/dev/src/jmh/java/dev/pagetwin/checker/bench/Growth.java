@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.bench;
 
-import dev.pagetwin.checker.html.GrowthPlot;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Files;

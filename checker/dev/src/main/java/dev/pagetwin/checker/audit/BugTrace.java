@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.audit;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.twin.Ablation;
 import dev.pagetwin.checker.twin.Divergence;

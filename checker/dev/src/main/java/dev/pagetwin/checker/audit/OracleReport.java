@@ -2,11 +2,11 @@ package dev.pagetwin.checker.audit;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.Table;
-import dev.pagetwin.checker.report.Wrap;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Part;
 import dev.pagetwin.checker.twin.ValueText;
 import java.util.ArrayList;

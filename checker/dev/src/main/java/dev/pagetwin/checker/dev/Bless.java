@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexFile;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.audit;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.twin.Part;

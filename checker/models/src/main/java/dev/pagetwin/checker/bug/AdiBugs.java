@@ -2,6 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.adi;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.AdiDesign;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.impl.arch.adi.AdiRepaired;

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.bug;
 
+import dev.pagetwin.checker.catalogue.Catalogue;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.twin.Design;

@@ -2,8 +2,9 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.contpte;
 import static dev.pagetwin.checker.bug.Rows.tables;
-import static dev.pagetwin.checker.bug.SeededBug.AGREEMENT;
+import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.contpte;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.ContpteDesign;
 import java.util.List;
 

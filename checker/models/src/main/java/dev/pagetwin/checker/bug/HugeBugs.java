@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.seam;
 import static dev.pagetwin.checker.bug.Rows.visible;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.Pmd;
 import java.util.List;

@@ -2,8 +2,9 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.seam;
-import static dev.pagetwin.checker.bug.SeededBug.AGREEMENT;
+import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.path.Ksm;
 import java.util.List;
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.bug;
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.seam;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.path.Reclaim;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Mte2020Design;
 import java.util.List;
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.bug;
 import static dev.pagetwin.checker.bug.Rows.seam;
 import static dev.pagetwin.checker.bug.Rows.storage;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.path.Core;

@@ -5,6 +5,7 @@ import static dev.pagetwin.checker.bug.Rows.hooks;
 import static dev.pagetwin.checker.bug.Rows.seam;
 import static dev.pagetwin.checker.bug.Rows.visible;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.SwapIn;

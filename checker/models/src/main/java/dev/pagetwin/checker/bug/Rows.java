@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.bug;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.AdiDesign;
 import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.checker.design.Reference;

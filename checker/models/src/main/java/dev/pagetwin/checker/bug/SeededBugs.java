@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.bug;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.bug;
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.arch.mte.store.CompressedRecords;

@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
 import static dev.pagetwin.checker.bug.Rows.seam;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.Reclaim;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.review;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;

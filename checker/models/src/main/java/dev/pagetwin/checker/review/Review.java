@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.review;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.AdiDesign;
 import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.checker.design.Designs;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.search.Limit;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;

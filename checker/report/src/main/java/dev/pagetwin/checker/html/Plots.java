@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Generic SVG charts. */
-final class Plots {
+public final class Plots {
     private static final double ROW = 16;
     private static final double NAMES = 230;
     private static final double ROOM = 560;
@@ -90,7 +90,7 @@ final class Plots {
     }
 
     /** A line chart with labelled curves; both axes start at zero. */
-    static String curves(String label, String across, String up, Map<String, List<double[]>> curves) {
+    public static String curves(String label, String across, String up, Map<String, List<double[]>> curves) {
         double width = 760;
         double height = 220;
         double left = 70;

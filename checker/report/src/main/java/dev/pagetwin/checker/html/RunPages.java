@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.html;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.html.RunPage.Found;
 import dev.pagetwin.checker.html.RunPage.Section;

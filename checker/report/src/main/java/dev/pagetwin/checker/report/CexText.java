@@ -2,6 +2,7 @@ package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.OpText;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;

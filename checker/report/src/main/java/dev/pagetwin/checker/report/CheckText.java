@@ -2,6 +2,7 @@ package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.RaceCoverage;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cex.OpText;
 import dev.pagetwin.checker.engine.SearchResult;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;

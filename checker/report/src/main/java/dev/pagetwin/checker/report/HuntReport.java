@@ -2,9 +2,10 @@ package dev.pagetwin.checker.report;
 
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Hunt;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Divergence;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.report.Lane.Change;
 import dev.pagetwin.checker.report.Lane.Trait;
+import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

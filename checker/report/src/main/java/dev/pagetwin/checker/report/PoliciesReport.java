@@ -9,6 +9,7 @@ import dev.pagetwin.checker.review.policy.PolicyMeasurement;
 import dev.pagetwin.checker.review.policy.Size;
 import dev.pagetwin.checker.review.policy.Workload;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Divergence;
 import java.util.ArrayList;
 import java.util.List;

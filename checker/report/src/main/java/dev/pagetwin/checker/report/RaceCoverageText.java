@@ -4,6 +4,7 @@ import dev.pagetwin.checker.search.ImpossibleRaces;
 import dev.pagetwin.checker.search.InFlight;
 import dev.pagetwin.checker.search.RaceCoverage;
 import dev.pagetwin.checker.search.RaceCoverage.Overlap;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.review.Answers.Answer;
 import dev.pagetwin.checker.review.Concern;
 import dev.pagetwin.checker.review.Review;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

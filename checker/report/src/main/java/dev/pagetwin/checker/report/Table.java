@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.run;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.CexFile;
 import dev.pagetwin.checker.cex.Counterexample;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.search.cluster;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.twin.Compare;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.search.pair;
 
-import dev.pagetwin.checker.bug.Catalogue;
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.Catalogue;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Minimal;
 import dev.pagetwin.checker.search.Hunt;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.text;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.report.Wrap;
 import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Content;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.coverage;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.report.Phrases;
+import dev.pagetwin.checker.text.Phrases;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;

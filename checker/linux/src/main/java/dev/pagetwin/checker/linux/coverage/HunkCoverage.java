@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.report.Phrases;
+import dev.pagetwin.checker.text.Phrases;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.report.Wrap;
 import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

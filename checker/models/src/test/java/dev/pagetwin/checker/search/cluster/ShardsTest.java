@@ -2,7 +2,7 @@ package dev.pagetwin.checker.search.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.design.Mte2020Design;
 import dev.pagetwin.checker.engine.ModelSource;

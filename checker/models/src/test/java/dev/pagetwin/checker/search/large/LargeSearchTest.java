@@ -2,8 +2,8 @@ package dev.pagetwin.checker.search.large;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.search.Progress;

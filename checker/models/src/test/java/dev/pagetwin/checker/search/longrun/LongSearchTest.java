@@ -3,8 +3,8 @@ package dev.pagetwin.checker.search.longrun;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.pagetwin.checker.bug.SeededBug;
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.Limit;

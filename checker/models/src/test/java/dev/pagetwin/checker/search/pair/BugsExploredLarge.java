@@ -2,7 +2,7 @@ package dev.pagetwin.checker.search.pair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.bug.SeededBug;
+import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Hunt;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.bug;
+package dev.pagetwin.checker.catalogue;
 
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexample;

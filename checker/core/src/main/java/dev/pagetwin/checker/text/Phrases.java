@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.report;
+package dev.pagetwin.checker.text;
 
 import java.util.List;
 import java.util.Locale;

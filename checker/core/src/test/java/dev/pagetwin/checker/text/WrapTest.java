@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.report;
+package dev.pagetwin.checker.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

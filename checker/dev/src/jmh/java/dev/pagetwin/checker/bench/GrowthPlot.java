@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.html;
+package dev.pagetwin.checker.bench;
 
+import dev.pagetwin.checker.html.Plots;
 import java.util.List;
 import java.util.Map;
 

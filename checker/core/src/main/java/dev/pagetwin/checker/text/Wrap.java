@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.report;
+package dev.pagetwin.checker.text;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ public final class Wrap {
     }
 
     /** Wraps pieces separated by {@code gap}, splitting a piece only if it exceeds a line. */
-    static List<String> pieces(String prefix, List<String> pieces, String gap) {
+    public static List<String> pieces(String prefix, List<String> pieces, String gap) {
         return pieces(prefix, pieces, gap, WIDTH);
     }
 
