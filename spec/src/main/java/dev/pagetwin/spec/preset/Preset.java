@@ -97,7 +97,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /** A value: yes and no, the rest in lower case. */
-    private static String text(@Nullable Object value) {
+    static String text(@Nullable Object value) {
         if (value instanceof Boolean b) {
             return b ? "yes" : "no";
         }

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.Profile.Device;
 import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.tagstorage.Region;
+import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -7,6 +7,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
 import java.util.function.Function;
 

@@ -1,6 +1,5 @@
-package dev.pagetwin.checker.cex;
+package dev.pagetwin.spec.tagstorage;
 
-import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -12,15 +11,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The syntax of tag storage regions. {@code 0+8:8+2/1} means that the tags of 8 pages from PFN 0 are stored in 2 pages
  * from PFN 8, in blocks of 1 page. Regions are separated by commas.
  */
-final class RegionText {
-    static final String EXPECTED =
-            "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag storage" + " / pages of a block";
+public final class RegionText {
+    public static final String EXPECTED =
+            "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag storage / pages of a block";
 
     private static final Pattern REGION = Pattern.compile("(\\d{1,4})\\+(\\d{1,4}):(\\d{1,4})\\+(\\d{1,4})/(\\d{1,4})");
 
     private RegionText() {}
 
-    static String print(List<Region> regions) {
+    public static String print(List<Region> regions) {
         return regions.stream()
                 .map(r -> r.memStart() + "+" + r.memPages() + ":" + r.tagStart() + "+" + r.tagPages() + "/"
                         + r.blockPages())
@@ -32,7 +31,7 @@ final class RegionText {
      *
      * @throws IllegalArgumentException if the layout is invalid
      */
-    static @Nullable List<Region> parse(String text, int ratio, int pages) {
+    public static @Nullable List<Region> parse(String text, int ratio, int pages) {
         List<Region> regions = new ArrayList<>();
         for (String one : text.split(",", -1)) {
             Matcher found = REGION.matcher(one);

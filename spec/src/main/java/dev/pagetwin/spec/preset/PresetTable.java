@@ -1,0 +1,165 @@
+package dev.pagetwin.spec.preset;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.tagstorage.Region;
+import dev.pagetwin.spec.tagstorage.RegionText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads {@code presets.txt}, whose first comment describes the format. */
+final class PresetTable {
+    private static final String FILE = "presets.txt";
+
+    /** The values of the {@code swap} column. "Direct" means that there is no swap slot cache. */
+    private static final Map<String, Profile> PROFILES = Map.of(
+            "async", new Profile(SaveAt.WRITEBACK, true, Device.ASYNC),
+            "sync", new Profile(SaveAt.WRITEBACK, true, Device.SYNC),
+            "sync-direct", new Profile(SaveAt.WRITEBACK, false, Device.SYNC),
+            "unmap", new Profile(SaveAt.UNMAP, true, Device.SYNC),
+            "unmap-direct", new Profile(SaveAt.UNMAP, false, Device.ASYNC),
+            "sparc", new Profile(SaveAt.UNMAP, false, Device.SYNC, true));
+
+    /** Data pages per page of tag storage, scaled down from {@link Region#RATIO}. */
+    private static final int RATIO = 4;
+
+    private static final Pattern SPACES = Pattern.compile(" +");
+
+    private final Map<String, String> groups = new HashMap<>();
+    private final List<Preset> presets = new ArrayList<>();
+
+    private PresetTable() {}
+
+    static List<Preset> read() {
+        try (InputStream in = require(PresetTable.class.getResourceAsStream(FILE), FILE + " is missing")) {
+            return parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** @throws IllegalArgumentException with the line, if one is malformed */
+    static List<Preset> parse(String text) {
+        PresetTable table = new PresetTable();
+        for (String line : text.replaceAll(",\\R +", ", ").lines().toList()) {
+            try {
+                table.add(line);
+            } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+                throw new IllegalArgumentException(FILE + ": " + e.getMessage() + ", in: " + line.strip(), e);
+            }
+        }
+        return List.copyOf(table.presets);
+    }
+
+    private void add(String line) {
+        if (line.startsWith("group ")) {
+            String[] words = SPACES.split(line, 3);
+            groups.put(words[1], words[2]);
+        } else if (line.startsWith(" ")) {
+            String[] words = SPACES.split(line.strip(), 2);
+            presets.add(with(presets.remove(presets.size() - 1), words[0], words[1]));
+        } else if (!line.isEmpty() && !line.startsWith("#")) {
+            String[] row = SPACES.split(line);
+            presets.add(new Preset(row[0], "", bounds(row), Set.of()));
+        }
+    }
+
+    private Preset with(Preset p, String key, String value) {
+        return switch (key) {
+            case "about" -> new Preset(p.name(), value, p.bounds(), p.paths(), p.frozen());
+            case "on" -> new Preset(p.name(), p.theme(), p.bounds(), paths(value), p.frozen());
+            case "off" -> new Preset(p.name(), p.theme(), p.bounds(), p.paths(), disabled(value, p.bounds()));
+            default -> throw new IllegalArgumentException("found " + key + ", expected about, on or off");
+        };
+    }
+
+    private static Bounds bounds(String[] row) {
+        int[] n = new int[7];
+        for (int i = 0; i < n.length; i++) {
+            n[i] = Integer.parseInt(row[i + 1]);
+        }
+        Profile profile = require(PROFILES.get(row[8]), "unknown swap profile " + row[8]);
+        Bounds bounds = new Bounds(n[0], n[1], n[2], n[3], n[4], n[5], n[6], profile);
+        for (int i = 9; i < row.length; i++) {
+            String[] pair = row[i].split("=");
+            bounds = with(bounds, pair[0], pair[1]);
+        }
+        return bounds;
+    }
+
+    private static Bounds with(Bounds b, String key, String value) {
+        return switch (key) {
+            case "offsets" -> b.withOffsets(Integer.parseInt(value));
+            case "order" -> b.withOrder(Integer.parseInt(value));
+            case "devices" -> b.withDevices(Integer.parseInt(value));
+            case "cont" -> b.withCont(Integer.parseInt(value));
+            case "regions" -> b.withRegions(require(RegionText.parse(value, RATIO, b.pages()), "malformed regions"));
+            case "claim" -> {
+                Claim claim = Claim.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
+                yield b.withProfile(b.profile().withClaim(claim));
+            }
+            default -> throw new IllegalArgumentException("unknown bound " + key);
+        };
+    }
+
+    private static Set<String> paths(String list) {
+        Set<String> paths = list.equals("ALL") ? Preset.MORE : Set.of(list.split(", "));
+        if (!Preset.MORE.containsAll(paths)) {
+            throw new IllegalArgumentException("unknown kernel path");
+        }
+        return paths;
+    }
+
+    /** Expands groups and lists of values to the format of {@link Preset#frozen}. */
+    private Set<String> disabled(String list, Bounds bounds) {
+        Set<String> all = new HashSet<>();
+        for (String item : list.split(", ")) {
+            String group = groups.get(item);
+            all.addAll(group == null ? expand(item, bounds) : disabled(group, bounds));
+        }
+        return Set.copyOf(all);
+    }
+
+    private static List<String> expand(String item, Bounds bounds) {
+        String[] words = item.split(" |!?=");
+        OpKind kind = require(Ops.named(words[0]), "unknown operation " + words[0]);
+        if (words.length == 1) {
+            return List.of(item);
+        }
+        OpKind.Arg arg = kind.args().stream()
+                .filter(each -> each.name().equals(words[1]))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown argument " + words[1]));
+        List<String> values = List.of(words[2].split("\\|"));
+        List<String> off = item.contains("!=")
+                ? arg.domain(bounds).stream()
+                        .map(Preset::text)
+                        .filter(value -> !values.contains(value))
+                        .toList()
+                : values;
+        return off.stream().map(value -> kind + " " + arg.name() + "=" + value).toList();
+    }
+
+    private static <T extends Object> T require(@Nullable T value, String error) {
+        if (value == null) {
+            throw new IllegalArgumentException(error);
+        }
+        return value;
+    }
+}
