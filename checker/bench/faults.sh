@@ -73,7 +73,7 @@ either() { cmp -s "$1" "$2" || cmp -s "$1" "$3"; }
 left() { find "$1" -name '.*.tmp' 2>/dev/null | wc -l; }
 
 # Found soon, so that files are written all through the run.
-bugs=(adi-save-does-nothing adi-share-check-leaks-record adi-zap-forgets-record allocation-ignores-priority)
+bugs=(adi-save-does-nothing adi-failed-unmap-leaks-tags adi-zap-leaks-tags allocation-ignores-priority)
 bug=${bugs[0]}
 hunt() { run dev hunt "${bugs[@]}" --seed "$1" --steps 50000 --out "$2"; }
 mkdir -p root/counterexamples

@@ -15,13 +15,13 @@ public interface HardwareListener {
     void flagSet(@PfnNo int pfn);
 
     /** Tags of the page were written though no tag storage is reserved for it. */
-    default void tagsWrittenAstray(@PfnNo int pfn) {}
+    default void tagsWrittenWithoutStorage(@PfnNo int pfn) {}
 
     /** The data cache lines of a tag storage block, identified by its first PFN, were invalidated. */
     default void dataInvalidated(@PfnNo int block) {}
 
     /** The tag storage block was reserved for tags. */
-    default void blockTaken(@PfnNo int block) {}
+    default void blockReserved(@PfnNo int block) {}
 
     /** The page's tag cache lines were invalidated. */
     default void tagsInvalidated(@PfnNo int pfn) {}
@@ -37,7 +37,7 @@ public interface HardwareListener {
     default void mightSleep(boolean atomic) {}
 
     /** A PTE was written. Reported only if contpte is enabled. */
-    default void entryWritten(int mm, @VpnNo int va, long was, long now) {}
+    default void pteWritten(int mm, @VpnNo int va, long was, long now) {}
 
     /**
      * The TLB was flushed for these pages, and so for all pages that share a TLB entry with them.

@@ -71,7 +71,7 @@ public final class Kernel extends KernelPaths {
     }
 
     /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable Touched touched) {
+    public void setTouched(@Nullable WriteSet touched) {
         core.frames.setTouched(touched);
         core.mms.tables().setTouched(touched);
         core.cache.setTouched(touched);

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Queries on the state in {@link Machine}: PTEs, calls in progress, folios and the shmem file. */
-public interface Derived extends TagRoom {
+public interface Derived extends TagStorageQueries {
     /** The shmem file. */
     SharedFile file();
 

@@ -294,7 +294,7 @@ class MachinePropertyTest {
             String kind = Ops.kindOf(walk.step()).name();
             assertThat(ways(before, walk.machine()))
                     .as("%s after %s", kind, walk)
-                    .isSubsetOf(WAYS);
+                    .isSubsetOf(FORMULAS);
         }
     }
 
@@ -309,10 +309,10 @@ class MachinePropertyTest {
                 gone.addAll(ways(before, walk.machine()));
             }
         }
-        assertThat(gone).containsExactlyInAnyOrderElementsOf(WAYS);
+        assertThat(gone).containsExactlyInAnyOrderElementsOf(FORMULAS);
     }
 
-    private static final Set<String> WAYS = Set.of(
+    private static final Set<String> FORMULAS = Set.of(
             way(SlotState.FREE, SlotState.IN_USE),
             way(SlotState.IN_USE, SlotState.RETURNING),
             way(SlotState.IN_USE, SlotState.FREE),

@@ -117,13 +117,13 @@ public final class Scenario {
 
     /** The names of the invariants that do not hold. */
     public static List<String> broken(Machine m) {
-        return broken(m, Ledger.of(m));
+        return broken(m, Accounting.of(m));
     }
 
-    public static List<String> broken(Machine m, Ledger ledger) {
+    public static List<String> broken(Machine m, Accounting ledger) {
         return Invariants.ALL.stream()
                 .filter(invariant -> {
-                    Reach reach = new Reach();
+                    Checks reach = new Checks();
                     invariant.judge(m, ledger, reach);
                     return !reach.broken().isEmpty();
                 })

@@ -318,7 +318,7 @@ public final class AddressSpaces {
 
     /** The first PTE from first to last that is not none, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
-        return first(mm, first, last, EntryCounts.ALL);
+        return first(mm, first, last, PteCounts.ALL);
     }
 
     private @VpnNo int first(int mm, int first, int last, int kinds) {
@@ -329,20 +329,20 @@ public final class AddressSpaces {
 
     /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstSwapped(int mm, int first, int last) {
-        return first(mm, first, last, EntryCounts.SWAP_ONES);
+        return first(mm, first, last, PteCounts.SWAP_ONES);
     }
 
     /** The first present PTE or migration entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstWithPage(int mm, int first, int last) {
-        return first(mm, first, last, EntryCounts.MAPPED_ONES | EntryCounts.MIGRATION_ONES);
+        return first(mm, first, last, PteCounts.MAPPED_ONES | PteCounts.MIGRATION_ONES);
     }
 
     /** Whether some migration entry, of any address space, refers to the page. */
     public boolean anyMigration(@PfnNo int pfn) {
         int last = ptes.length - 1;
-        for (int at = tables.first(0, last, EntryCounts.MIGRATION_ONES);
+        for (int at = tables.first(0, last, PteCounts.MIGRATION_ONES);
                 at <= last;
-                at = tables.first(at + 1, last, EntryCounts.MIGRATION_ONES)) {
+                at = tables.first(at + 1, last, PteCounts.MIGRATION_ONES)) {
             if (PteCodec.migrationPfn(ptes[at]) == pfn) {
                 return true;
             }

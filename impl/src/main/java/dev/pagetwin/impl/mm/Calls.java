@@ -3,7 +3,7 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.impl.Touched;
+import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
@@ -40,7 +40,7 @@ public final class Calls {
     /** The number of forks in progress, usually 0. */
     private int forks;
 
-    private @Nullable Touched touched;
+    private @Nullable WriteSet touched;
 
     public Calls(Geometry geometry) {
         int n = geometry.mms();
@@ -59,7 +59,7 @@ public final class Calls {
     }
 
     /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable Touched value) {
+    public void setTouched(@Nullable WriteSet value) {
         touched = value;
     }
 

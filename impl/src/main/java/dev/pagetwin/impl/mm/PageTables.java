@@ -3,7 +3,7 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.Touched;
+import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
@@ -22,14 +22,14 @@ public class PageTables {
     public static final int DIRTY = 1 << 1;
 
     /** The number of PTEs that share one set of occupancy counters. */
-    public static final int BLOCK = 1 << EntryCounts.BLOCK;
+    public static final int BLOCK = 1 << PteCounts.BLOCK;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
     private static final int MOST_WORDS = 1 << 30;
 
     private final int vas;
     private final long[] words;
-    private final EntryCounts counts;
+    private final PteCounts counts;
 
     /**
      * Bounds on the PFNs that each address space has ever referred to, so that rmap walks skip most address spaces.
@@ -43,7 +43,7 @@ public class PageTables {
     private final boolean watched;
 
     private @Nullable HardwareListener listener;
-    private @Nullable Touched touched;
+    private @Nullable WriteSet touched;
 
     public PageTables(Geometry geometry) {
         vas = geometry.vas();
@@ -51,7 +51,7 @@ public class PageTables {
             throw new IllegalArgumentException("mms=" + geometry.mms() + " times vas=" + vas + " is too much");
         }
         words = new long[geometry.mms() * vas];
-        counts = new EntryCounts(words.length);
+        counts = new PteCounts(words.length);
         lowest = new int[geometry.mms()];
         highest = new int[geometry.mms()];
         Arrays.fill(lowest, Integer.MAX_VALUE);
@@ -87,7 +87,7 @@ public class PageTables {
         names(mm, word);
         counts.changed(at, was, word);
         if (listener != null) {
-            listener.entryWritten(mm, Ids.vpn(va), was, word);
+            listener.pteWritten(mm, Ids.vpn(va), was, word);
         }
     }
 
@@ -138,7 +138,7 @@ public class PageTables {
     }
 
     /** Sets the write tracker; null removes it. */
-    public final void setTouched(@Nullable Touched value) {
+    public final void setTouched(@Nullable WriteSet value) {
         touched = value;
     }
 
@@ -299,7 +299,7 @@ public class PageTables {
         lowest[mm] = Integer.MAX_VALUE;
         highest[mm] = -1;
         int end = at(mm, 0) + vas;
-        for (int at = first(at(mm, 0), end - 1, EntryCounts.ALL); at < end; at = first(at, end - 1, EntryCounts.ALL)) {
+        for (int at = first(at(mm, 0), end - 1, PteCounts.ALL); at < end; at = first(at, end - 1, PteCounts.ALL)) {
             counts.changed(at, words[at], PteCodec.NONE);
             words[at] = PteCodec.NONE;
         }
@@ -310,9 +310,9 @@ public class PageTables {
     /** The index of the first PTE of one of these kinds in the range, or {@code last + 1}. */
     final int first(int from, int last, int kinds) {
         for (int at = counts.next(from, last, kinds); at <= last; at = counts.next(at, last, kinds)) {
-            int end = Math.min(last, at | (1 << EntryCounts.BLOCK) - 1);
+            int end = Math.min(last, at | (1 << PteCounts.BLOCK) - 1);
             for (; at <= end; at++) {
-                if ((kinds >> EntryCounts.kind(words[at]) & 1) != 0) {
+                if ((kinds >> PteCounts.kind(words[at]) & 1) != 0) {
                     return at;
                 }
             }
@@ -326,7 +326,7 @@ public class PageTables {
      * to {@link #namesAll}.
      */
     public final void changedAll(int at, long was, long is, int count) {
-        counts.moved(at, EntryCounts.kind(was), EntryCounts.kind(is), count);
+        counts.moved(at, PteCounts.kind(was), PteCounts.kind(is), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */

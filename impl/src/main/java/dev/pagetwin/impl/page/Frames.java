@@ -5,7 +5,7 @@ import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
-import dev.pagetwin.impl.Touched;
+import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -54,7 +54,7 @@ public final class Frames {
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
-    private @Nullable Touched touched;
+    private @Nullable WriteSet touched;
 
     public Frames(Geometry geometry) {
         int n = geometry.frames();
@@ -78,7 +78,7 @@ public final class Frames {
     }
 
     /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable Touched value) {
+    public void setTouched(@Nullable WriteSet value) {
         touched = value;
     }
 
@@ -438,7 +438,7 @@ public final class Frames {
             frames.setData(holder, NOISE);
         }
         if (listener != null && !carvedOut && reserved[pfn] == 0) {
-            listener.tagsWrittenAstray(pfn);
+            listener.tagsWrittenWithoutStorage(pfn);
         }
     }
 

@@ -4,7 +4,7 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
-import dev.pagetwin.impl.Touched;
+import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ public final class PageCache {
 
     private final int[] entries;
     private final SparseIntArray index;
-    private @Nullable Touched touched;
+    private @Nullable WriteSet touched;
 
     public PageCache(Geometry geometry) {
         entries = new int[geometry.offsets()];
@@ -29,7 +29,7 @@ public final class PageCache {
     }
 
     /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable Touched value) {
+    public void setTouched(@Nullable WriteSet value) {
         touched = value;
     }
 

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Pte;
@@ -15,7 +15,7 @@ final class ClearingPrecedesFlag implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.mms().forEach((id, mm) -> {
             if (mm.call() instanceof Call.Protecting p
                     && p.clearing()

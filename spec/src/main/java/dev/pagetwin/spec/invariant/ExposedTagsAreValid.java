@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** Without {@code PG_mte_tagged}, the next copy or swap-out drops the page's tags. */
 final class ExposedTagsAreValid implements Invariant {
@@ -17,8 +17,8 @@ final class ExposedTagsAreValid implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (entry.exposesTags()) {
                 reach.expect(m.page(entry.page()).tagged(), mm, va);
             }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** A named property of every state. */
 public interface Invariant {
@@ -23,7 +23,7 @@ public interface Invariant {
     }
 
     /** Reports every place where the premise holds, and whether the property does. */
-    void judge(Machine m, Ledger ledger, Reach reach);
+    void judge(Machine m, Accounting ledger, Checks reach);
 
     /** The name. */
     default String name() {

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.state.FileEntry;
 
 /** A page that is freed while mapped would be shared with its next owner. */
@@ -18,8 +18,8 @@ final class MappedPageIsAllocated implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> reach.expect(!m.free(entry.page()), mm, va));
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> reach.expect(!m.free(entry.page()), mm, va));
         m.file().entries().forEach((offset, entry) -> {
             if (entry instanceof FileEntry.Resident r) {
                 reach.expect(!m.free(r.page()), offset);

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** Saved tags without an owner leak memory, and may be restored to the wrong page. */
 final class NoLeakedTagStorage implements Invariant {
@@ -17,7 +17,7 @@ final class NoLeakedTagStorage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         reach.expect(
                 ledger.orphans().isEmpty(), ledger.orphans().stream().limit(1).toArray());
     }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** Swap, migration and shmem preserve data. */
 final class NoLostData implements Invariant {
@@ -17,7 +17,7 @@ final class NoLostData implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.away(m, (mm, va, back, stored) -> reach.expect(back.data() == stored.data(), mm, va));
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.away(m, (mm, va, back, stored) -> reach.expect(back.data() == stored.data(), mm, va));
     }
 }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.state.Page;
 
 /** Swap, migration, shmem and {@code PROT_NONE} preserve tags, however a design stores them. */
@@ -18,9 +18,9 @@ final class NoLostTags implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.away(m, (mm, va, back, stored) -> reach.expect(back.tags().equals(stored.tags()), mm, va));
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.away(m, (mm, va, back, stored) -> reach.expect(back.tags().equals(stored.tags()), mm, va));
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (!entry.exposesTags()) {
                 Page page = m.page(entry.page());
                 // NoStaleTags checks for another owner's tags.

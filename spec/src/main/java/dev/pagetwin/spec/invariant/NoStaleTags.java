@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** A process must never see a previous owner's tags. */
 final class NoStaleTags implements Invariant {
@@ -17,8 +17,8 @@ final class NoStaleTags implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (!entry.exposesTags() && m.page(entry.page()).tagged()) {
                 reach.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
             }

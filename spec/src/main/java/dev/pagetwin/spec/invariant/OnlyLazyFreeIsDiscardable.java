@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.state.Folio;
 
 /** Reclaim may only discard content that {@code MADV_FREE} covers. */
@@ -18,8 +18,8 @@ final class OnlyLazyFreeIsDiscardable implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             Folio folio = m.folios().get(entry.page());
             boolean clean = folio != null && folio.lazyFree() && !folio.dirty() && !entry.dirty();
             if (clean && m.references(entry.page()) == m.mappings(entry.page())) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** COW of a pinned page would leave the device with a page that the process no longer maps. */
 final class PinnedPageIsExclusive implements Invariant {
@@ -17,8 +17,8 @@ final class PinnedPageIsExclusive implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (m.pins(entry.page()) > 0) {
                 reach.expect(m.page(entry.page()).exclusive(), mm, va);
             }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.state.Pte;
 
 /** The device and the process must see each other's writes to a pinned page. */
@@ -18,7 +18,7 @@ final class PinnedPageStays implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.mms()
                 .forEach((id, mm) -> mm.pins().forEach((va, pin) -> {
                     if (pin.placed()) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** The main invariant for data: a load returns the last store. */
 final class ProgramReadsItsData implements Invariant {
@@ -17,8 +17,8 @@ final class ProgramReadsItsData implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(
                 m, (mm, va, entry, stored) -> reach.expect(m.page(entry.page()).data() == stored.data(), mm, va));
     }
 }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** The main invariant for tags: a tag load returns the last tag store. */
 final class ProgramReadsItsTags implements Invariant {
@@ -17,8 +17,8 @@ final class ProgramReadsItsTags implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (entry.exposesTags()) {
                 reach.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
             }

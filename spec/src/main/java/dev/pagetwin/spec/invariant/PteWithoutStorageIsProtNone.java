@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.state.Pte;
 
@@ -19,7 +19,7 @@ final class PteWithoutStorageIsProtNone implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (pte instanceof Pte.Present entry && entry.waits()) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import java.util.Objects;
 
 /** All processes that map a shmem offset must see the same page. */
@@ -13,7 +13,7 @@ final class SharedPteMapsFilePage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.mms()
                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
                     var offset = vma.offset();

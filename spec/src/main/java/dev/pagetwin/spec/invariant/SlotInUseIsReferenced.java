@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.id.SlotState;
 
 /** An allocated swap slot without a reference is never freed. */
@@ -18,7 +18,7 @@ final class SlotInUseIsReferenced implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_USE) {
                 reach.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);

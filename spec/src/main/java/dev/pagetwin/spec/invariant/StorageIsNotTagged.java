@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** Tag storage pages cannot be tagged. */
 final class StorageIsNotTagged implements Invariant {
@@ -17,7 +17,7 @@ final class StorageIsNotTagged implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.folios()
                 .forEach((head, folio) -> m.pagesOf(head).forEach(page -> {
                     if (m.blockAround(page) != null) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** Shared memory cannot be wiped for only one of its users. */
 final class WipeOnForkVmaIsPrivate implements Invariant {
@@ -17,7 +17,7 @@ final class WipeOnForkVmaIsPrivate implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
         m.mms()
                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
                     if (vma.wipeOnFork()) {

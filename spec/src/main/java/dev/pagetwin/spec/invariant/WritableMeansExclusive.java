@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** fork relies on {@code PageAnonExclusive} to avoid sharing a page that a device writes to. */
 final class WritableMeansExclusive implements Invariant {
@@ -17,8 +17,8 @@ final class WritableMeansExclusive implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.present(m, (mm, va, entry, stored) -> {
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.present(m, (mm, va, entry, stored) -> {
             if (entry.prot().writable() && !m.file().holds(entry.page())) {
                 reach.expect(m.page(entry.page()).exclusive(), mm, va);
             }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.invariant;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 
 /** The zero page reads as zero, data and tags, so it is right only where that was last stored. */
 final class ZeroPageReadsZero implements Invariant {
@@ -17,7 +17,7 @@ final class ZeroPageReadsZero implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Ledger ledger, Reach reach) {
-        Entries.zero(m, (mm, va, entry, stored) -> reach.expect(stored.isZero(), mm, va));
+    public void judge(Machine m, Accounting ledger, Checks reach) {
+        PteWalker.zero(m, (mm, va, entry, stored) -> reach.expect(stored.isZero(), mm, va));
     }
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockLeft;
-import dev.pagetwin.spec.monitor.HardwareEvent.EntryWritten;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -29,13 +29,13 @@ public enum BlockChange {
 
     /** Counts the block transitions in one step's events. */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
-        if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockLeft)) {
+        if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockAfterStep)) {
             return;
         }
         Map<BlockChange, Long> found = new EnumMap<>(BlockChange.class);
         boolean apart = false;
         for (HardwareEvent event : events) {
-            if (event instanceof BlockLeft left) {
+            if (event instanceof BlockAfterStep left) {
                 List<Translation> before = before(left, events);
                 BlockChange change = of(before, left);
                 apart |= before.isEmpty() && change == null && !left.valid().isEmpty();
@@ -55,7 +55,7 @@ public enum BlockChange {
         found.forEach((change, n) -> counts.merge(change, n, Long::sum));
     }
 
-    private static @Nullable BlockChange of(List<Translation> before, BlockLeft left) {
+    private static @Nullable BlockChange of(List<Translation> before, BlockAfterStep left) {
         boolean was = before.stream().anyMatch(Translation::contiguous);
         if (left.contiguous()) {
             return was ? STAYED_FOLDED : before.isEmpty() ? BORN_FOLDED : FOLDED;
@@ -64,11 +64,11 @@ public enum BlockChange {
     }
 
     /** The previous translations of the block's modified PTEs. */
-    private static List<Translation> before(BlockLeft left, List<HardwareEvent> events) {
+    private static List<Translation> before(BlockAfterStep left, List<HardwareEvent> events) {
         List<Translation> before = new ArrayList<>();
         boolean[] seen = new boolean[left.entries().size()];
         for (HardwareEvent event : events) {
-            if (event instanceof EntryWritten written && written.mm().equals(left.mm())) {
+            if (event instanceof PteWritten written && written.mm().equals(left.mm())) {
                 int place = written.va().index() - left.first().index();
                 if (place >= 0 && place < seen.length && !seen[place]) {
                     seen[place] = true;

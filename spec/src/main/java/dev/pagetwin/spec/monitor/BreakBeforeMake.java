@@ -1,9 +1,9 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
-import dev.pagetwin.spec.monitor.HardwareEvent.EntryWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import java.util.List;
 
 /**
@@ -23,10 +23,10 @@ public final class BreakBeforeMake implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         List<Tlb> tlbs = Tlb.each(before.bounds());
         for (HardwareEvent event : events) {
-            if (event instanceof EntryWritten written) {
+            if (event instanceof PteWritten written) {
                 boolean bears = true;
                 for (Tlb tlb : tlbs) {
                     bears &= tlb.write(written);

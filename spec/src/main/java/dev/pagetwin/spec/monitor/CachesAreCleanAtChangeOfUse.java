@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,10 +24,10 @@ public final class CachesAreCleanAtChangeOfUse implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         Set<HardwareEvent> seen = new HashSet<>();
         for (HardwareEvent event : events) {
-            if (event instanceof HardwareEvent.BlockTaken taken) {
+            if (event instanceof HardwareEvent.BlockReserved taken) {
                 reach.expect(seen.contains(new HardwareEvent.DataInvalidated(taken.block())), taken.block());
             } else if (event instanceof HardwareEvent.StorageFreed freed) {
                 reach.expect(seen.contains(new HardwareEvent.TagsInvalidated(freed.page())), freed.page());

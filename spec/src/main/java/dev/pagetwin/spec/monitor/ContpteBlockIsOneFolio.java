@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockLeft;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
 import java.util.List;
 
 /**
@@ -17,9 +17,9 @@ public final class ContpteBlockIsOneFolio implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         for (HardwareEvent event : events) {
-            if (event instanceof BlockLeft block && block.contiguous()) {
+            if (event instanceof BlockAfterStep block && block.contiguous()) {
                 reach.expect(block.folios().size() == 1, block.first());
             }
         }

@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.HashSet;
@@ -27,7 +27,7 @@ public final class FlagAfterTags implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         Set<Pfn> written = new HashSet<>();
         before.pages().forEach((page, content) -> {
             if (content.tagState() != TagState.UNTAGGED) {

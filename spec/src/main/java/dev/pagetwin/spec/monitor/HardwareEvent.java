@@ -20,13 +20,13 @@ public sealed interface HardwareEvent {
     record FlagSet(Pfn page) implements HardwareEvent {}
 
     /** Tags of the page were written though no tag storage is reserved for it. */
-    record TagsAstray(Pfn page) implements HardwareEvent {}
+    record TagsWrittenWithoutStorage(Pfn page) implements HardwareEvent {}
 
     /** The data cache lines of a tag storage block were invalidated. */
     record DataInvalidated(Pfn block) implements HardwareEvent {}
 
     /** The tag storage block was reserved for tags. */
-    record BlockTaken(Pfn block) implements HardwareEvent {}
+    record BlockReserved(Pfn block) implements HardwareEvent {}
 
     /** The tag cache lines of a page were invalidated. */
     record TagsInvalidated(Pfn page) implements HardwareEvent {}
@@ -42,7 +42,7 @@ public sealed interface HardwareEvent {
     record MightSleep(boolean atomic) implements HardwareEvent {}
 
     /** A PTE was written; null is an invalid PTE. */
-    record EntryWritten(
+    record PteWritten(
             MmId mm,
             Va va,
             @Nullable Translation was,
@@ -70,7 +70,8 @@ public sealed interface HardwareEvent {
      * @param entries in address order; null is an invalid PTE
      * @param folios the folios that they map
      */
-    record BlockLeft(MmId mm, Va first, List<@Nullable Translation> entries, Set<Pfn> folios) implements HardwareEvent {
+    record BlockAfterStep(MmId mm, Va first, List<@Nullable Translation> entries, Set<Pfn> folios)
+            implements HardwareEvent {
         /** Whether any PTE has {@code PTE_CONT}. */
         boolean contiguous() {
             return entries.stream().anyMatch(one -> one != null && one.contiguous());

@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import java.util.List;
 
 /** A named property of the events within one step and of the resulting page tables. */
@@ -36,7 +36,7 @@ public interface Monitor {
      * @param before the state before the step
      * @param events what the step did, in order
      */
-    void judge(Machine before, List<HardwareEvent> events, Reach reach);
+    void judge(Machine before, List<HardwareEvent> events, Checks reach);
 
     /** The name. */
     default String name() {

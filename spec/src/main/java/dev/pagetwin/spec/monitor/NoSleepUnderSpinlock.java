@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import java.util.List;
 
 /**
@@ -21,7 +21,7 @@ public final class NoSleepUnderSpinlock implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.MightSleep sleep) {
                 reach.expect(!sleep.atomic());

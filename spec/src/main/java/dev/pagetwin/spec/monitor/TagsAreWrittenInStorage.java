@@ -1,7 +1,7 @@
 package dev.pagetwin.spec.monitor;
 
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import java.util.List;
 
 /**
@@ -21,11 +21,12 @@ public final class TagsAreWrittenInStorage implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Reach reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.TagsWritten written && before.managed()) {
-                reach.expect(!events.contains(new HardwareEvent.TagsAstray(written.page())), written.page());
-            } else if (event instanceof HardwareEvent.TagsAstray astray) {
+                reach.expect(
+                        !events.contains(new HardwareEvent.TagsWrittenWithoutStorage(written.page())), written.page());
+            } else if (event instanceof HardwareEvent.TagsWrittenWithoutStorage astray) {
                 reach.expect(false, astray.page());
             }
         }

@@ -1,8 +1,8 @@
 package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.monitor.HardwareEvent.EntryWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
@@ -41,7 +41,7 @@ final class Tlb {
     }
 
     /** Records a PTE write; returns whether the new translation can coexist with all cached ones. */
-    boolean write(EntryWritten event) {
+    boolean write(PteWritten event) {
         Place place = new Place(event.mm(), event.va());
         Set<Translation> held = cached.computeIfAbsent(place, p -> new HashSet<>());
         if (event.was() != null && !current.containsKey(place) && held.isEmpty()) {

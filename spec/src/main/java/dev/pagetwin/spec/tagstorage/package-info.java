@@ -7,13 +7,13 @@
  * <ul>
  * <li>Region geometry: {@link dev.pagetwin.spec.tagstorage.Region}, which allows any start address.
  * <li>Storage before access: {@code AccessibleTagsHaveStorage}, {@code PteWithoutStorageIsProtNone},
- *     {@code ExposedTagsAreValid}, {@code TagsAreWrittenInStorage}, {@code FolioHasStorageWhole}.
- * <li>Separation of tags and data: {@code StorageIsNotTagged}, {@code TagsAndDataAreApart},
+ *     {@code ExposedTagsAreValid}, {@code TagsAreWrittenInStorage}, {@code TagStorageCoversFolio}.
+ * <li>Separation of tags and data: {@code StorageIsNotTagged}, {@code TagBlockHoldsTagsOrData},
  *     {@code CachesAreCleanAtChangeOfUse} and the rejection {@code not-taggable}.
- * <li>Block reference counts: {@code StorageUsersEqualCount}, {@link dev.pagetwin.spec.tagstorage.Blocks}.
- * <li>Locking: {@code OneFaultClaims}, {@code NoSleepUnderSpinlock}.
+ * <li>Block reference counts: {@code TagBlockCountMatchesUsers}, {@link dev.pagetwin.spec.tagstorage.Blocks}.
+ * <li>Locking: {@code TagReservationsAreSerialised}, {@code NoSleepUnderSpinlock}.
  * <li>Content: {@code ProgramReadsItsData}, {@code NoLostData}, {@code ProgramReadsItsTags}, {@code NoLostTags}.
- * <li>Leaks: {@code NoLeakedTagStorage}, {@code FreePageIsBlank}.
+ * <li>Leaks: {@code NoLeakedTagStorage}, {@code FreePageHasNoState}.
  * <li>Error paths: the state comparison after {@code storage.fail} and {@code storage.evacuate}.
  * </ul>
  */

@@ -11,10 +11,10 @@ import static dev.pagetwin.spec.Scenario.V1;
 import static dev.pagetwin.spec.Scenario.V2;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.Scenario;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.ForkAdvice;
@@ -25,17 +25,17 @@ import dev.pagetwin.spec.monitor.Agent;
 import dev.pagetwin.spec.monitor.FlagAfterTags;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.HardwareEvent.Allocated;
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockLeft;
-import dev.pagetwin.spec.monitor.HardwareEvent.BlockTaken;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
+import dev.pagetwin.spec.monitor.HardwareEvent.BlockReserved;
 import dev.pagetwin.spec.monitor.HardwareEvent.DataInvalidated;
-import dev.pagetwin.spec.monitor.HardwareEvent.EntryWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.FlagSet;
 import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
 import dev.pagetwin.spec.monitor.HardwareEvent.MightSleep;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.StorageFreed;
-import dev.pagetwin.spec.monitor.HardwareEvent.TagsAstray;
 import dev.pagetwin.spec.monitor.HardwareEvent.TagsInvalidated;
 import dev.pagetwin.spec.monitor.HardwareEvent.TagsWritten;
+import dev.pagetwin.spec.monitor.HardwareEvent.TagsWrittenWithoutStorage;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.op.Cow;
@@ -151,7 +151,7 @@ class WitnessTest {
             String bug,
             Scenario good,
             UnaryOperator<Machine> bad,
-            UnaryOperator<Ledger> books,
+            UnaryOperator<Accounting> books,
             Set<String> also) {}
 
     private static Witness state(
@@ -159,7 +159,7 @@ class WitnessTest {
         return new Witness(property, bug, good, bad, UnaryOperator.identity(), Set.of(also));
     }
 
-    private static Witness books(String property, String bug, Scenario good, UnaryOperator<Ledger> books) {
+    private static Witness books(String property, String bug, Scenario good, UnaryOperator<Accounting> books) {
         return new Witness(property, bug, good, UnaryOperator.identity(), books, Set.of());
     }
 
@@ -235,12 +235,12 @@ class WitnessTest {
                         VMA.then(new ZeroPage.Fault(A, V0)),
                         m -> m.withGhost(A, V0, ghost -> ghost.withTags(SEVEN))),
                 state(
-                        "NothingStoredNothingKept",
+                        "EmptyEntryReadsZero",
                         "a ghost without an entry",
                         VMA,
                         m -> m.withGhost(A, V0, ghost -> ghost.withData(5))),
                 state(
-                        "NothingStoredNothingKept",
+                        "EmptyEntryReadsZero",
                         "a ghost of tags without an entry",
                         VMA,
                         m -> m.withGhost(A, V0, ghost -> ghost.withTags(SEVEN))));
@@ -287,7 +287,8 @@ class WitnessTest {
                         "NoLeakedTagStorage",
                         "a record that nobody owns",
                         BOOT,
-                        ledger -> new Ledger(ledger.references(), ledger.mappings(), ledger.users(), List.of("s0"))));
+                        ledger ->
+                                new Accounting(ledger.references(), ledger.mappings(), ledger.users(), List.of("s0"))));
     }
 
     private static List<Witness> migrating() {
@@ -308,17 +309,17 @@ class WitnessTest {
                         MIGRATED,
                         m -> m.withPage(P1, m.page(P1).withoutTags(TagState.UNTAGGED))),
                 state(
-                        "MigrationEntryNamesLockedPage",
+                        "MigrationEntryPageIsLocked",
                         "nobody has locked the page",
                         MIGRATING.tagged(A, V1, P1),
                         m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.NONE))),
                 state(
-                        "MigrationEntryNamesLockedPage",
+                        "MigrationEntryPageIsLocked",
                         "reclaim has locked the page",
                         MIGRATING,
                         m -> m.withFolio(P0, m.folio(P0).withLock(FolioLock.RECLAIM))),
                 state(
-                        "MigrationEntryNamesLockedPage",
+                        "MigrationEntryPageIsLocked",
                         "the page is gone",
                         BLANK.then(new Migrate.Isolate(P0)).then(new Migrate.Unmap(A, V0)),
                         m -> m.withFree(P0)),
@@ -333,13 +334,13 @@ class WitnessTest {
                         MIGRATION_COPY.tagged(A, V1, P2).then(new Migrate.Isolate(P2)),
                         m -> m.withFolio(P2, m.folio(P2).withTo(m.folio(P0).to()))),
                 state(
-                        "WritableMeansSole",
+                        "WritablePageHasOneOwner",
                         "fork forgot to protect a migration entry",
                         MIGRATING.fork(A, B).tagged(A, V1, P2),
                         m -> m.withPte(A, V0, new Pte.Migration(P0, Pte.Migration.Kind.WRITE, true)),
-                        "ExclusiveMeansSole"),
+                        "ExclusivePageHasOneOwner"),
                 state(
-                        "WritableMeansSole",
+                        "WritablePageHasOneOwner",
                         "an entry is remapped writable beside a migration entry",
                         MIGRATED.fork(A, B).then(new Migrate.Remap(A, V0)).tagged(A, V1, P2),
                         m -> m.withPte(A, V0, m.mm(A).presentAt(V0).withProt(Prot.RW)),
@@ -371,7 +372,7 @@ class WitnessTest {
                                                 .vmas()
                                                 .with(V0, new Vma(Prot.RW, true, O0).advised(ForkAdvice.WIPEONFORK))))),
                 state(
-                        "FileIsSoleUser",
+                        "ShmemSlotHasOneUser",
                         "a page table names the slot, too",
                         FILE_SWAPPED.then(new Munmap(A, V0, 1)),
                         m -> m.withPte(A, V0, new Pte.Swap(S0, false))),
@@ -386,12 +387,12 @@ class WitnessTest {
                         FILE_STORED,
                         m -> owes(m, m.slot(S0).due().withoutTags(TagState.UNTAGGED))),
                 state(
-                        "NothingStoredNothingKept",
+                        "EmptyEntryReadsZero",
                         "a hole that remembers",
                         FILE_HOLE,
                         m -> m.withFile(m.file().withGhost(O0, m.nothingStored().withData(3)))),
                 state(
-                        "SwapEntryNamesSlotInUse",
+                        "SwapEntrySlotIsInUse",
                         "the slot is free, and the file names it",
                         FILE_SWAPPED,
                         m -> m.withSlot(S0, Slot.free(2))),
@@ -405,18 +406,18 @@ class WitnessTest {
     private static List<Witness> huge() {
         return List.of(
                 state(
-                        "LeafMapsOneFolio",
+                        "PmdMapsOneFolio",
                         "its pages are in the wrong order",
                         HUGE,
                         m -> m.withPte(A, V0, m.mm(A).presentAt(V1))
                                 .withPte(A, V1, m.mm(A).presentAt(V0))),
                 state(
-                        "LeafMapsOneFolio",
+                        "PmdMapsOneFolio",
                         "a page is not mapped",
                         HUGE,
                         m -> m.withMm(A, m.mm(A).withoutPte(V1))),
                 state(
-                        "LeafMapsOneFolio",
+                        "PmdMapsOneFolio",
                         "it maps two VMAs",
                         HUGE,
                         m -> m.withMm(
@@ -437,9 +438,9 @@ class WitnessTest {
 
     private static List<Witness> slots() {
         return List.of(
-                state("SwapEntryNamesSlotInUse", "the slot is free", BLANK_SWAPPED, m -> m.withSlot(S0, Slot.free(2))),
+                state("SwapEntrySlotIsInUse", "the slot is free", BLANK_SWAPPED, m -> m.withSlot(S0, Slot.free(2))),
                 state(
-                        "SwapEntryNamesSlotInUse",
+                        "SwapEntrySlotIsInUse",
                         "the slot is on its way to be free",
                         BLANK_SWAPPED,
                         m -> m.withSlot(S0, Slot.free(2).withState(SlotState.RETURNING))),
@@ -459,7 +460,7 @@ class WitnessTest {
                         "nobody claims it",
                         CLAIMED,
                         m -> m.withMm(A, m.mm(A).withoutPte(V0).withCall(null)),
-                        "NothingStoredNothingKept"),
+                        "EmptyEntryReadsZero"),
                 state(
                         "SlotHasOnePage",
                         "a second page at the slot",
@@ -475,12 +476,12 @@ class WitnessTest {
     private static List<Witness> pages() {
         return List.of(
                 state(
-                        "FreePageIsBlank",
+                        "FreePageHasNoState",
                         "the data stayed",
                         OWNER,
                         m -> m.withPage(P1, m.blank().withData(1))),
                 state(
-                        "FreePageIsBlank",
+                        "FreePageHasNoState",
                         "the flag stayed",
                         OWNER,
                         m -> m.withPage(P1, m.blank().withTags(Tags.zero(2)))),
@@ -500,39 +501,39 @@ class WitnessTest {
                         "ExposedTagsAreValid",
                         "WritableMeansExclusive"),
                 state(
-                        "WritableMeansSole",
+                        "WritablePageHasOneOwner",
                         "fork forgot to protect the child",
                         COPIED,
                         m -> m.withPte(B, V0, m.mm(A).presentAt(V0)),
-                        "ExclusiveMeansSole"),
+                        "ExclusivePageHasOneOwner"),
                 state(
-                        "WritableMeansSole",
+                        "WritablePageHasOneOwner",
                         "a read-only entry beside it",
                         COPIED,
                         m -> m.withPte(B, V0, m.mm(A).presentAt(V0).withProt(Prot.RO)),
-                        "ExclusiveMeansSole"));
+                        "ExclusivePageHasOneOwner"));
     }
 
     private static List<Witness> owned() {
         return List.of(
                 state("WritableMeansExclusive", "the mark is gone", OWNER, m -> m.withExclusive(P0, false)),
                 state(
-                        "ExclusiveMeansSole",
+                        "ExclusivePageHasOneOwner",
                         "fork left the mark",
                         SHARED.tagged(A, V1, P1),
                         m -> m.withExclusive(P0, true)),
                 state(
-                        "ExclusiveMeansSole",
+                        "ExclusivePageHasOneOwner",
                         "fork left the mark in the swap entry",
                         SWAPPED.fork(A, B).tagged(A, V1, P1),
                         m -> m.withPte(A, V0, new Pte.Swap(S0, true))),
                 state(
-                        "ExclusiveMeansSole",
+                        "ExclusivePageHasOneOwner",
                         "fork left the mark in the migration entry",
                         MIGRATING.fork(A, B).tagged(A, V1, P1),
                         m -> m.withPte(A, V0, new Pte.Migration(P0, Pte.Migration.Kind.READ_EXCLUSIVE, true))),
                 state(
-                        "ExclusiveMeansSole",
+                        "ExclusivePageHasOneOwner",
                         "the page that one of two swap entries brought back",
                         SWAPPED.fork(A, B).swapIn(A, V0, P1).tagged(A, V1, P2),
                         m -> m.withExclusive(P1, true)));
@@ -560,38 +561,38 @@ class WitnessTest {
     private static List<Witness> counted() {
         return List.of(
                 books(
-                        "UsersEqualCount",
+                        "SwapCountMatchesEntries",
                         "one too few",
                         SWAPPED,
-                        ledger -> new Ledger(
+                        ledger -> new Accounting(
                                 ledger.references(),
                                 ledger.mappings(),
                                 ledger.users().with(S0, 0),
                                 ledger.orphans())),
                 books(
-                        "MappingsEqualCount",
+                        "MapcountMatchesMappings",
                         "one too many",
                         OWNER,
-                        ledger -> new Ledger(
+                        ledger -> new Accounting(
                                 ledger.references(), ledger.mappings().with(P0, 2), ledger.users(), ledger.orphans())),
                 books(
-                        "ReferencesEqualCount",
+                        "RefcountMatchesReferences",
                         "one too many",
                         OWNER,
-                        ledger -> new Ledger(
+                        ledger -> new Accounting(
                                 ledger.references().with(P0, 2), ledger.mappings(), ledger.users(), ledger.orphans())));
     }
 
     private static List<Witness> locked() {
         return List.of(
-                state("TagsLockedByOne", "the call is over, the lock is held", CLEARING, m -> m.withCall(A, null)),
+                state("TagLockHasOneHolder", "the call is over, the lock is held", CLEARING, m -> m.withCall(A, null)),
                 state(
-                        "TagsLockedByOne",
+                        "TagLockHasOneHolder",
                         "another page is being cleared",
                         CLEARING_ONE_OF_TWO,
                         m -> m.withPage(P1, m.page(P1).withoutTags(TagState.LOCKED))),
                 state(
-                        "TagsLockedByOne",
+                        "TagLockHasOneHolder",
                         "two clear one page",
                         CLEARING_SHARED,
                         m -> m.withCall(B, new Call.Protecting(V0, V0, true))),
@@ -662,35 +663,39 @@ class WitnessTest {
                                         .withVmas(m.mm(A)
                                                 .vmas()
                                                 .with(V0, m.mm(A).vmas().at(V1))))),
-                state("TagsAndDataAreApart", "the block held data when it was taken", WAITS, m -> m.withStorage(P0)),
                 state(
-                        "TagsAndDataAreApart",
+                        "TagBlockHoldsTagsOrData",
+                        "the block held data when it was taken",
+                        WAITS,
+                        m -> m.withStorage(P0)),
+                state(
+                        "TagBlockHoldsTagsOrData",
                         "data came to a block that holds tags",
                         HAS_STORAGE,
                         m -> m.withFolio(P8, Folio.NEW)),
                 state("StorageIsNotTagged", "it was reserved as for data", WAITS, m -> m.withStorage(P8)),
-                state("FolioHasStorageWhole", "the head alone has it", LARGE_CLOSED, m -> withoutStorage(m, P1)),
-                books("StorageUsersEqualCount", "one too many", HAS_STORAGE, ledger -> storageUsers(ledger, 2)),
-                books("StorageUsersEqualCount", "none", HAS_STORAGE, ledger -> storageUsers(ledger, 0)),
+                state("TagStorageCoversFolio", "the head alone has it", LARGE_CLOSED, m -> withoutStorage(m, P1)),
+                books("TagBlockCountMatchesUsers", "one too many", HAS_STORAGE, ledger -> storageUsers(ledger, 2)),
+                books("TagBlockCountMatchesUsers", "none", HAS_STORAGE, ledger -> storageUsers(ledger, 0)),
                 state(
-                        "OneFaultClaims",
+                        "TagReservationsAreSerialised",
                         "a block that the folio does not need",
                         RESERVING,
                         m -> m.withCall(A, new Call.Reserving(V0, P0, P8.plus(1), 0))),
                 state(
-                        "OneFaultClaims",
+                        "TagReservationsAreSerialised",
                         "for a folio that has storage",
                         RESERVING,
                         m -> m.withCall(A, new Call.Reserving(V2, Pfn.of(4), P8.plus(1), 0))),
                 state(
-                        "OneFaultClaims",
+                        "TagReservationsAreSerialised",
                         "two at once",
                         RESERVING,
                         m -> m.withCall(B, new Call.Reserving(V0, P0, P8, 1))));
     }
 
-    private static Ledger storageUsers(Ledger books, int count) {
-        return new Ledger(
+    private static Accounting storageUsers(Accounting books, int count) {
+        return new Accounting(
                 books.references(),
                 books.mappings(),
                 books.users(),
@@ -710,7 +715,7 @@ class WitnessTest {
                     Machine bad = w.bad().apply(w.good().machine());
                     Set<String> expected = new TreeSet<>(w.also());
                     expected.add(w.property());
-                    assertThat(Scenario.broken(bad, w.books().apply(Ledger.of(bad))))
+                    assertThat(Scenario.broken(bad, w.books().apply(Accounting.of(bad))))
                             .containsExactlyInAnyOrderElementsOf(expected);
                 }));
     }
@@ -720,8 +725,8 @@ class WitnessTest {
         return witnesses().stream()
                 .map(w -> DynamicTest.dynamicTest(w.property() + ": " + w.bug(), () -> {
                     Machine good = w.good().machine();
-                    Reach reach = new Reach();
-                    named(w.property()).judge(good, Ledger.of(good), reach);
+                    Checks reach = new Checks();
+                    named(w.property()).judge(good, Accounting.of(good), reach);
                     assertThat(reach.reached()).isPositive();
                     assertThat(Scenario.broken(good)).isEmpty();
                 }));
@@ -739,7 +744,7 @@ class WitnessTest {
         Machine claimed = CLAIMED.machine();
         Machine claimedAlone = claimed.withMm(A, claimed.mm(A).withoutPte(V0));
         for (Machine wanted : List.of(SWAPPED.machine(), CACHED.machine(), claimedAlone)) {
-            Reach reach = reached("SlotInUseIsReferenced", wanted);
+            Checks reach = reached("SlotInUseIsReferenced", wanted);
             assertThat(reach.reached()).isEqualTo(1);
             assertThat(reach.broken()).isEmpty();
         }
@@ -753,10 +758,10 @@ class WitnessTest {
                         .map(Invariant::name))
                 .containsExactlyInAnyOrder(
                         "NoLeakedTagStorage",
-                        "FreePageIsBlank",
-                        "UsersEqualCount",
-                        "MappingsEqualCount",
-                        "ReferencesEqualCount");
+                        "FreePageHasNoState",
+                        "SwapCountMatchesEntries",
+                        "MapcountMatchesMappings",
+                        "RefcountMatchesReferences");
     }
 
     @Test
@@ -772,26 +777,26 @@ class WitnessTest {
         assertThat(orphaned(BOOT.machine()).broken()).hasSize(1);
     }
 
-    private static Reach orphaned(Machine m) {
-        Ledger books = Ledger.of(m);
-        Reach reach = new Reach();
+    private static Checks orphaned(Machine m) {
+        Accounting books = Accounting.of(m);
+        Checks reach = new Checks();
         named("NoLeakedTagStorage")
-                .judge(m, new Ledger(books.references(), books.mappings(), books.users(), List.of("A v0")), reach);
+                .judge(m, new Accounting(books.references(), books.mappings(), books.users(), List.of("A v0")), reach);
         return reach;
     }
 
     @Test
     void aCountThatIsLeftOnSomethingFreeIsReported() {
         Machine m = BOOT.machine();
-        Ledger books = Ledger.of(m);
+        Accounting books = Accounting.of(m);
         assertThat(Scenario.broken(
                         m,
-                        new Ledger(
+                        new Accounting(
                                 books.references().with(P0, 1),
                                 books.mappings().with(P0, 1),
                                 books.users().with(S0, 1),
                                 List.of())))
-                .contains("UsersEqualCount", "MappingsEqualCount", "ReferencesEqualCount");
+                .contains("SwapCountMatchesEntries", "MapcountMatchesMappings", "RefcountMatchesReferences");
     }
 
     // ---- monitors
@@ -815,7 +820,7 @@ class WitnessTest {
                 monitor,
                 what,
                 BOOT.machine(),
-                List.of(new BlockLeft(A, V0, Arrays.asList(entries), Set.of(P0))),
+                List.of(new BlockAfterStep(A, V0, Arrays.asList(entries), Set.of(P0))),
                 broken);
     }
 
@@ -824,7 +829,7 @@ class WitnessTest {
     }
 
     private static HardwareEvent entry(@Nullable Translation was, @Nullable Translation now) {
-        return new EntryWritten(A, V0, was, now);
+        return new PteWritten(A, V0, was, now);
     }
 
     private static List<Sequence> sequences() {
@@ -892,25 +897,25 @@ class WitnessTest {
                 left("ContpteBlockIsUniform", "one is read-only", 1, BLOCK, block(P1, false, true)),
                 left("ContpteBlockIsUniform", "one is not tagged", 1, BLOCK, block(P1, true, false)),
                 left("ContpteBlockIsUniform", "both writable and tagged", 0, BLOCK, NEXT),
-                stored("CachesAreCleanAtChangeOfUse", "lines of data stay", 1, new BlockTaken(P8)),
+                stored("CachesAreCleanAtChangeOfUse", "lines of data stay", 1, new BlockReserved(P8)),
                 stored(
                         "CachesAreCleanAtChangeOfUse",
                         "lines of data go afterwards",
                         1,
-                        new BlockTaken(P8),
+                        new BlockReserved(P8),
                         new DataInvalidated(P8)),
                 stored(
                         "CachesAreCleanAtChangeOfUse",
                         "another block's lines",
                         1,
                         new DataInvalidated(P8.plus(1)),
-                        new BlockTaken(P8)),
+                        new BlockReserved(P8)),
                 stored(
                         "CachesAreCleanAtChangeOfUse",
                         "lines of data go first",
                         0,
                         new DataInvalidated(P8),
-                        new BlockTaken(P8)),
+                        new BlockReserved(P8)),
                 stored(
                         "CachesAreCleanAtChangeOfUse",
                         "lines of tags stay",
@@ -923,7 +928,7 @@ class WitnessTest {
                         0,
                         new TagsInvalidated(P0),
                         new StorageFreed(P0)),
-                stored("TagsAreWrittenInStorage", "somebody's data is spoilt", 1, new TagsAstray(P0)),
+                stored("TagsAreWrittenInStorage", "somebody's data is spoilt", 1, new TagsWrittenWithoutStorage(P0)),
                 stored("TagsAreWrittenInStorage", "there is storage", 0, new TagsWritten(P0)),
                 stored("NoSleepUnderSpinlock", "under a lock", 1, new MightSleep(true)),
                 stored("NoSleepUnderSpinlock", "without one", 0, new MightSleep(false)),
@@ -931,7 +936,7 @@ class WitnessTest {
                         "ContpteBlockIsOneFolio",
                         "two folios",
                         boot,
-                        List.of(new BlockLeft(A, V0, List.of(BLOCK, BLOCK), Set.of(P0, P1))),
+                        List.of(new BlockAfterStep(A, V0, List.of(BLOCK, BLOCK), Set.of(P0, P1))),
                         1),
                 left("ContpteBlockIsOneFolio", "one folio", 0, BLOCK, NEXT));
     }
@@ -940,7 +945,7 @@ class WitnessTest {
     Stream<DynamicTest> monitorsJudgeTheOrder() {
         return sequences().stream()
                 .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.what(), () -> {
-                    Reach reach = new Reach();
+                    Checks reach = new Checks();
                     Monitor monitor = Monitor.ALL.stream()
                             .filter(m -> m.name().equals(s.monitor()))
                             .findFirst()
@@ -994,9 +999,9 @@ class WitnessTest {
                 .orElseThrow();
     }
 
-    private static Reach reached(String name, Machine m) {
-        Reach reach = new Reach();
-        named(name).judge(m, Ledger.of(m), reach);
+    private static Checks reached(String name, Machine m) {
+        Checks reach = new Checks();
+        named(name).judge(m, Accounting.of(m), reach);
         return reach;
     }
 }

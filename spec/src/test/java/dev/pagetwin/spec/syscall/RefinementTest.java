@@ -72,7 +72,7 @@ class RefinementTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-unuse-closed, STG",
+        "tiny-unuse-prot-none, STG",
         "tiny-swap-in-free, LDG",
         "tiny-adi-protect, MPROTECT",
         "tiny-adi-migrate, LDG",

@@ -11,8 +11,8 @@ import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.linux.build.BuildCache;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -88,7 +88,7 @@ public record Catalog(List<String> lines, JsonArray json) {
                     .collect(Collectors.joining(" "));
             table.row(kind.name(), Output.lower(kind.actor()), count(kind, bounds), args);
         }
-        return new Catalog(table.lines(Paint.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
+        return new Catalog(table.lines(Colours.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
     }
 
     /** The calls of programs, with the values of each argument. The first value is the default. */

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.options.BudgetOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.Effort;
-import dev.pagetwin.checker.options.EngineChoice;
+import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.options.SeedChoice;
+import dev.pagetwin.checker.options.SeedOptions;
 import dev.pagetwin.checker.run.RandomCheck;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.Output;
@@ -38,10 +38,10 @@ import picocli.CommandLine.Option;
         })
 final class CheckCommand extends Command {
     @ArgGroup
-    private Effort effort = new Effort();
+    private BudgetOptions effort = new BudgetOptions();
 
     @Mixin
-    private SeedChoice chance = new SeedChoice();
+    private SeedOptions chance = new SeedOptions();
 
     @Option(
             names = "--preset",
@@ -88,7 +88,7 @@ final class CheckCommand extends Command {
     private boolean races;
 
     @Mixin
-    private EngineChoice engine = new EngineChoice();
+    private EngineOptions engine = new EngineOptions();
 
     @Mixin
     private Reports reports = new Reports();

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.DesignChoice;
-import dev.pagetwin.checker.options.EngineChoice;
+import dev.pagetwin.checker.options.DesignOptions;
+import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.run.ExhaustiveCheck;
@@ -44,7 +44,7 @@ final class ExploreCommand extends Command {
     private List<String> presets = new ArrayList<>();
 
     @Mixin
-    private DesignChoice choice = new DesignChoice();
+    private DesignOptions choice = new DesignOptions();
 
     @Option(names = "--bug", paramLabel = "BUG", description = "Search for this seeded bug and ignore other failures.")
     private @Nullable String bug;
@@ -73,7 +73,7 @@ final class ExploreCommand extends Command {
     private SearchOptions search = new SearchOptions();
 
     @Mixin
-    private EngineChoice engine = new EngineChoice();
+    private EngineOptions engine = new EngineOptions();
 
     @Option(
             names = "--out",

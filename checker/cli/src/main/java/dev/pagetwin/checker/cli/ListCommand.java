@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.linux.options.KernelChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.run.PresetChoice;
+import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
 import picocli.CommandLine;
@@ -38,7 +38,7 @@ final class ListCommand extends Command {
     private String preset = "small-mix";
 
     @Mixin
-    private KernelChoice cache = new KernelChoice();
+    private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Option(names = "--json", description = "Print results as JSON.")
     private boolean json;
@@ -55,7 +55,7 @@ final class ListCommand extends Command {
             case "designs" -> Catalog.designs();
             case "presets" -> Catalog.presets();
             case "bugs" -> Catalog.bugs();
-            case "ops" -> Catalog.ops(PresetChoice.one(preset).bounds());
+            case "ops" -> Catalog.ops(PresetSelection.one(preset).bounds());
             case "calls" -> Catalog.calls();
             case "invariants" -> Catalog.invariants();
             case "kernels" -> Catalog.kernels(cache.cache());

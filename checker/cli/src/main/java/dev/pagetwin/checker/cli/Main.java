@@ -30,7 +30,7 @@ public final class Main {
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
         interrupt.listen();
-        Results results = new Results(new FileOutputStream(FileDescriptor.out));
+        CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
         int code = run(writer(results), err, interrupt, args);
         String fault = results.fault();
         if (fault != null) {

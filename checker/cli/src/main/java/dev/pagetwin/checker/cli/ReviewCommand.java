@@ -7,7 +7,7 @@ import dev.pagetwin.checker.engine.Options;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
-import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.PoliciesReport;
 import dev.pagetwin.checker.report.ReviewReport;
 import dev.pagetwin.checker.report.TagStorageReport;
@@ -53,7 +53,7 @@ final class ReviewCommand extends Command {
     @Parameters(
             paramLabel = "SERIES",
             arity = "1",
-            completionCandidates = Names.OfPostings.class,
+            completionCandidates = Names.OfSeries.class,
             description = "The patch series: adi, mte-2020, contpte or tag-storage.")
     private String name = "";
 
@@ -112,7 +112,7 @@ final class ReviewCommand extends Command {
 
     /** Prints the report as JSON or text and returns the exit code. */
     private int told(
-            Supplier<JsonObject> document, Function<Paint, List<String>> lines, String sentence, Verdict verdict) {
+            Supplier<JsonObject> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
         if (json) {
             print(document.get());
         } else {

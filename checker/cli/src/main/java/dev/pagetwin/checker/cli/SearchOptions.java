@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.engine.Options;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.EngineChoice;
+import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.run.Explorer;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.BadInput;
@@ -61,7 +61,7 @@ final class SearchOptions {
 
     /** The cluster to explore on, or null for this process. */
     @Nullable
-    Cluster connect(EngineChoice engine) {
+    Cluster connect(EngineOptions engine) {
         if (!engine.isLocal()) {
             String given =
                     workers != null ? "--threads" : memory != null ? "--memory" : resume != null ? "--resume" : null;

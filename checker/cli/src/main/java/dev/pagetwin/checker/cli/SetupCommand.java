@@ -6,9 +6,9 @@ import dev.pagetwin.checker.kernel.fetch.KernelConfig;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.fetch.SourceTrees;
 import dev.pagetwin.checker.linux.build.BuildCache;
-import dev.pagetwin.checker.linux.options.KernelChoice;
-import dev.pagetwin.checker.linux.options.MirrorChoice;
-import dev.pagetwin.checker.linux.options.SandboxChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.MirrorOptions;
+import dev.pagetwin.checker.linux.options.SandboxOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.target.BadInput;
@@ -45,7 +45,7 @@ final class SetupCommand extends Command {
     };
 
     @Mixin
-    private KernelChoice choice = new KernelChoice();
+    private KernelCacheOptions choice = new KernelCacheOptions();
 
     @Option(
             names = "--kernel",
@@ -72,10 +72,10 @@ final class SetupCommand extends Command {
     private @Nullable Path tree;
 
     @Mixin
-    private SandboxChoice sandbox = new SandboxChoice();
+    private SandboxOptions sandbox = new SandboxOptions();
 
     @Mixin
-    private MirrorChoice mirror = new MirrorChoice();
+    private MirrorOptions mirror = new MirrorOptions();
 
     @Option(
             names = "--kconfig",

@@ -14,7 +14,7 @@ import dev.pagetwin.checker.kernel.translate.Untranslatable;
 import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.linux.run.KernelCexJson;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.DesignChoice;
+import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.report.CexJson;
 import dev.pagetwin.checker.report.CexText;
 import dev.pagetwin.checker.report.Json;
@@ -58,7 +58,7 @@ final class ShowCommand extends Command {
     private Path file = Path.of("");
 
     @Mixin
-    private DesignChoice choice = new DesignChoice();
+    private DesignOptions choice = new DesignOptions();
 
     @Option(names = "--html", paramLabel = "OUT", description = "Write a self-contained HTML report.")
     private @Nullable Path html;
@@ -96,7 +96,7 @@ final class ShowCommand extends Command {
     private int show(KernelCex cex) {
         String mode = "on a counterexample of system calls";
         reject(mode, "--itf", "--dot", "--svg");
-        reject(mode, DesignChoice.OPTIONS);
+        reject(mode, DesignOptions.OPTIONS);
         write(html, () -> KernelCexPage.html(cex));
         write(program, () -> CReproducer.of(cex));
         if (json) {
@@ -114,7 +114,7 @@ final class ShowCommand extends Command {
         Counterexample cex = read.counterexample();
         boolean files = Stream.of(html, itf, dot, svg, program).anyMatch(Objects::nonNull);
         if (Stream.of(html, itf, dot, svg).allMatch(Objects::isNull) && (json || root().quiet() || program != null)) {
-            reject("with --json, --quiet or --c, which do not run the steps", DesignChoice.OPTIONS);
+            reject("with --json, --quiet or --c, which do not run the steps", DesignOptions.OPTIONS);
         }
         if (json && !files) {
             print(CexJson.of(cex));

@@ -2,15 +2,15 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.linux.options.KernelChoice;
-import dev.pagetwin.checker.linux.options.KernelsChoice;
-import dev.pagetwin.checker.linux.options.LinuxChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.KernelOptions;
+import dev.pagetwin.checker.linux.options.LinuxOptions;
 import dev.pagetwin.checker.linux.run.KernelInput;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.DesignChoice;
+import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.DesignTarget;
 import dev.pagetwin.checker.run.Explorer;
@@ -29,21 +29,21 @@ import picocli.CommandLine.Mixin;
 /** The options that select a {@link Target}. */
 final class TargetOptions {
     @Mixin
-    private DesignChoice design = new DesignChoice();
+    private DesignOptions design = new DesignOptions();
 
     @Mixin
-    private KernelsChoice kernel = new KernelsChoice();
+    private KernelOptions kernel = new KernelOptions();
 
     @Mixin
-    private KernelChoice cache = new KernelChoice();
+    private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
-    private LinuxChoice linux = new LinuxChoice();
+    private LinuxOptions linux = new LinuxOptions();
 
     /** Rejects the options that the selected target would ignore. */
     void validate(Command command, String... inProcessOnly) {
         if (kernel.given()) {
-            command.reject("with --kernel", DesignChoice.OPTIONS);
+            command.reject("with --kernel", DesignOptions.OPTIONS);
             command.reject("with --kernel", inProcessOnly);
         } else if (design.tree() != null) {
             command.reject("with --linux", "--design", "--classpath", "--modules");
@@ -61,7 +61,7 @@ final class TargetOptions {
                     "--fail-fast");
         }
         if (design.tree() == null) {
-            command.reject("unless --linux builds a kernel", LinuxChoice.OPTIONS);
+            command.reject("unless --linux builds a kernel", LinuxOptions.OPTIONS);
         }
         if (!(command instanceof CheckCommand)) {
             command.reject("outside check", "--fail-fast");

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What the commands do when all is well with their input. */
 class CommandsTest {
     private static final List<String> FAST =
-            List.of("unuse-forgets-restore", "free-keeps-flag", "save-fails-on-old-record");
+            List.of("unuse-forgets-restore", "free-keeps-flag", "save-fails-on-old-tags");
 
     @TempDir
     private static Path few;
@@ -237,14 +237,14 @@ class CommandsTest {
     @Test
     void whatIsShrunkStillTellsOfTheHarm() throws Exception {
         Counterexample cex =
-                Counterexamples.load(Counterexamples.directory().resolve("mte/unuse-restores-open-only.cex"));
-        Design design = Objects.requireNonNull(SeededBugs.named("unuse-restores-open-only"))
+                Counterexamples.load(Counterexamples.directory().resolve("mte/unuse-restore-skips-prot-none.cex"));
+        Design design = Objects.requireNonNull(SeededBugs.named("unuse-restore-skips-prot-none"))
                 .design();
         List<Op> ops = new ArrayList<>(cex.ops());
         ops.add(2, new Load(MmId.of(0), Va.of(0)));
         Run run = Twin.run(cex.bounds(), design, Compare.STATE, ops);
         Counterexample longer = cex.withRun(run, new Minimal(ops.size(), null, Minimal.Claim.UNFINISHED));
-        Path file = temp.resolve("unuse-restores-open-only.cex");
+        Path file = temp.resolve("unuse-restore-skips-prot-none.cex");
         Files.writeString(file, Counterexamples.print(longer.withEnd(cex.end())));
         assertThat(Ran.of("shrink", file).code()).isEqualTo(ExitCode.PASS);
         Counterexample shrunk = Counterexamples.load(file);

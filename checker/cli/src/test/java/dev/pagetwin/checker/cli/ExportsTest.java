@@ -209,7 +209,7 @@ class ExportsTest {
         assertThat(run.getAsJsonObject("automationDetails").get("id").getAsString())
                 .isEqualTo("pagetwin/hunt/");
         JsonObject result = run.getAsJsonArray("results").get(0).getAsJsonObject();
-        assertThat(result.get("ruleId").getAsString()).isEqualTo("FreePageIsBlank");
+        assertThat(result.get("ruleId").getAsString()).isEqualTo("FreePageHasNoState");
         int rule = result.get("ruleIndex").getAsInt();
         assertThat(run.getAsJsonObject("tool")
                         .getAsJsonObject("driver")
@@ -218,7 +218,7 @@ class ExportsTest {
                         .getAsJsonObject()
                         .get("id")
                         .getAsString())
-                .isEqualTo("FreePageIsBlank");
+                .isEqualTo("FreePageHasNoState");
         List<String> lines = Files.readAllLines(file);
         assertThat(lines.get(line(result.getAsJsonArray("locations").get(0).getAsJsonObject()) - 1))
                 .startsWith("diverge ");

@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleChecks;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class OracleCommandTest {
         JsonArray parts = JsonParser.parseString(
                         Ran.of("dev", "oracle", "--list", "--json").out())
                 .getAsJsonArray();
-        assertThat(parts).hasSize(Parts.ALL.size());
+        assertThat(parts).hasSize(OracleChecks.ALL.size());
     }
 
     @Test
@@ -38,12 +38,12 @@ class OracleCommandTest {
         assertThat(ran.out()).startsWith("1 bug, replayed");
         assertThat(ran.words())
                 .endsWith("0 of 1 bugs depend on a single part to be found at the same "
-                        + "step, 0 to be found at all; " + (Parts.ALL.size() - 2) + " parts are redundant");
+                        + "step, 0 to be found at all; " + (OracleChecks.ALL.size() - 2) + " parts are redundant");
         JsonObject json = JsonParser.parseString(
                         oracle("--bug", "unuse-forgets-restore", "--json").out())
                 .getAsJsonObject();
         assertThat(json.get("bugs").getAsInt()).isOne();
-        assertThat(json.getAsJsonArray("parts")).hasSize(Parts.ALL.size());
+        assertThat(json.getAsJsonArray("parts")).hasSize(OracleChecks.ALL.size());
     }
 
     @Test

@@ -76,8 +76,8 @@ class UnwrittenTest {
         };
     }
 
-    private static Results printed(String message) {
-        Results results = new Results(failing(message));
+    private static CheckedOutput printed(String message) {
+        CheckedOutput results = new CheckedOutput(failing(message));
         PrintWriter out = new PrintWriter(results, false, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(new StringWriter());
         assertThat(Main.run(out, err, "list", "bugs")).isEqualTo(ExitCode.PASS);

@@ -10,8 +10,8 @@ import dev.pagetwin.checker.html.CexReportData;
 import dev.pagetwin.checker.html.StateGraph;
 import dev.pagetwin.checker.report.CexJson;
 import dev.pagetwin.checker.report.CexText;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
@@ -65,7 +65,7 @@ final class ShowTarget implements Target {
     }
 
     private static void text(Counterexample cex, RecordedRun film) {
-        CexText.lines(cex, film, Paint.PLAIN).forEach(line -> {
+        CexText.lines(cex, film, Colours.PLAIN).forEach(line -> {
             if (!line.isBlank()) {
                 OneLine.check(line);
             }

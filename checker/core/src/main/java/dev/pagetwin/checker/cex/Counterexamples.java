@@ -24,13 +24,13 @@ public final class Counterexamples {
     public static Path directory() {
         String root = System.getProperty("pagetwin.root");
         Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
-        return root != null || Files.isDirectory(directory) || !Files.isDirectory(Brought.DIRECTORY)
+        return root != null || Files.isDirectory(directory) || !Files.isDirectory(Bundled.DIRECTORY)
                 ? directory
-                : Brought.DIRECTORY;
+                : Bundled.DIRECTORY;
     }
 
     /** The counterexamples bundled with the classes. */
-    private static final class Brought {
+    private static final class Bundled {
         static final Path DIRECTORY = directory();
 
         private static Path directory() {

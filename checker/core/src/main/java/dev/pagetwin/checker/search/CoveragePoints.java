@@ -100,7 +100,7 @@ public final class CoveragePoints {
             case REJECTIONS ->
                 Ops.KINDS.get(spot / REASONS.length).rejections().contains(REASONS[spot % REASONS.length]);
             case OVERLAPS ->
-                ImpossibleRaces.why(new RaceCoverage.Overlap(
+                ImpossibleRaces.why(new RaceCoverage.Race(
                                 InFlight.ALL.get((spot - OVERLAPS) / KINDS), Ops.KINDS.get((spot - OVERLAPS) % KINDS)))
                         == null;
             case PAIRS -> true;

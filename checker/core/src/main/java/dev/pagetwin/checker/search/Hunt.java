@@ -55,10 +55,11 @@ public final class Hunt {
      * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
      * @param found the run before shrinking; empty if there is none
      */
-    public record Catch(SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
+    public record Detected(
+            SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
 
     /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
-    public Catch bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
+    public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
         Preset preset = Presets.named(bug.preset());
         if (preset == null) {
             throw new IllegalStateException(bug.id() + " names no preset: " + bug.preset());
@@ -69,14 +70,15 @@ public final class Hunt {
     }
 
     /** Shrinks the run that reproduced a seeded bug, if there is one. */
-    public Catch caught(SeededBug bug, Compare compare, Preset preset, long steps, RandomSearch.@Nullable Found found) {
+    public Detected caught(
+            SeededBug bug, Compare compare, Preset preset, long steps, RandomSearch.@Nullable Found found) {
         if (found == null) {
-            return new Catch(bug, steps, null, List.of());
+            return new Detected(bug, steps, null, List.of());
         }
         FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
         Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised);
-        return new Catch(bug, steps, about(bug, told(raw, bug.design(), preset, steps)), found.ops());
+        return new Detected(bug, steps, about(bug, told(raw, bug.design(), preset, steps)), found.ops());
     }
 
     private static Counterexample about(SeededBug bug, Counterexample raw) {
@@ -110,7 +112,7 @@ public final class Hunt {
                 minimal,
                 "exhaustive search");
         End end = End.of(raw, design);
-        return raw.withEnd(end).told(Story.of(raw.steps(), end), "");
+        return raw.withEnd(end).told(DescriptionDraft.of(raw.steps(), end), "");
     }
 
     /**
@@ -171,7 +173,7 @@ public final class Hunt {
     private Counterexample told(Counterexample raw, Design design, Preset preset, long steps) {
         Counterexample harm =
                 HarmSearch.told(raw, design, preset, Limit.ofSteps(steps).or(stop));
-        return harm.told(Story.of(harm.steps(), harm.end()), "");
+        return harm.told(DescriptionDraft.of(harm.steps(), harm.end()), "");
     }
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */

@@ -21,7 +21,7 @@ public final class ImpossibleRaces {
                     "these are steps of swapoff, which first drains and disables the swap slot cache"));
 
     /** Why the race is impossible, or null if no rule excludes it. */
-    public static @Nullable String why(RaceCoverage.Overlap overlap) {
+    public static @Nullable String why(RaceCoverage.Race overlap) {
         for (Rule rule : RULES) {
             if (rule.inFlight().equals(overlap.inFlight().name())
                     && rule.kinds().contains(overlap.kind().name())) {

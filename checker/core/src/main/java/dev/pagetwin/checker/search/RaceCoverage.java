@@ -22,7 +22,7 @@ public final class RaceCoverage implements Serializable {
     private final long[][] taken = new long[InFlight.ALL.size()][Ops.KINDS.size()];
 
     /** A race between an operation and an in-progress activity. */
-    public record Overlap(InFlight inFlight, OpKind kind) {
+    public record Race(InFlight inFlight, OpKind kind) {
         @Override
         public String toString() {
             return kind + " during " + inFlight.name();
@@ -57,8 +57,8 @@ public final class RaceCoverage implements Serializable {
     }
 
     /** Races that were never covered and are not known to be impossible. */
-    public List<Overlap> neverReached() {
-        List<Overlap> never = new ArrayList<>();
+    public List<Race> neverReached() {
+        List<Race> never = new ArrayList<>();
         each((overlap, n) -> {
             if (n == 0 && ImpossibleRaces.why(overlap) == null) {
                 never.add(overlap);
@@ -68,8 +68,8 @@ public final class RaceCoverage implements Serializable {
     }
 
     /** Races that occurred although {@link ImpossibleRaces} rules them out. Should be empty. */
-    public List<Overlap> reachedInSpite() {
-        List<Overlap> wrong = new ArrayList<>();
+    public List<Race> reachedInSpite() {
+        List<Race> wrong = new ArrayList<>();
         each((overlap, n) -> {
             if (n > 0 && ImpossibleRaces.why(overlap) != null) {
                 wrong.add(overlap);
@@ -87,14 +87,14 @@ public final class RaceCoverage implements Serializable {
 
     /** Receives a race and its count. */
     public interface Visitor {
-        void see(Overlap overlap, long n);
+        void see(Race overlap, long n);
     }
 
     /** Visits every combination, ordered by in-progress activity, then by operation. */
     public void each(Visitor visitor) {
         for (int i = 0; i < taken.length; i++) {
             for (int j = 0; j < taken[i].length; j++) {
-                visitor.see(new Overlap(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
+                visitor.see(new Race(InFlight.ALL.get(i), Ops.KINDS.get(j)), taken[i][j]);
             }
         }
     }

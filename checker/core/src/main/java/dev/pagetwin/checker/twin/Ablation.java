@@ -25,7 +25,7 @@ public final class Ablation {
      */
     public static Ablation of(Collection<String> names) {
         for (String name : names) {
-            if (Parts.named(name) == null) {
+            if (OracleChecks.named(name) == null) {
                 throw new IllegalArgumentException("the oracle has no check " + name);
             }
         }
@@ -42,8 +42,9 @@ public final class Ablation {
         if (names.isEmpty()) {
             return true;
         }
-        boolean between = difference.path().startsWith(Parts.BETWEEN_STEPS);
-        return !names.contains(Parts.of(difference.path())) && !(between && names.contains(Parts.BETWEEN));
+        boolean between = difference.path().startsWith(OracleChecks.BETWEEN_STEPS);
+        return !names.contains(OracleChecks.of(difference.path()))
+                && !(between && names.contains(OracleChecks.BETWEEN));
     }
 
     /** Filters out the disabled properties. */

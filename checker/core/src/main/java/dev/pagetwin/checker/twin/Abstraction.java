@@ -3,8 +3,8 @@ package dev.pagetwin.checker.twin;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Ledger;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
@@ -123,7 +123,7 @@ final class Abstraction {
     }
 
     /** The final state of the contpte block around a written PTE; null if the mm is gone. */
-    HardwareEvent.@Nullable BlockLeft block(HardwareEvent.EntryWritten written, Bounds bounds) {
+    HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written, Bounds bounds) {
         int size = bounds.contPtes();
         int mm = window.n(written.mm());
         if (!view.alive(mm)) {
@@ -140,7 +140,8 @@ final class Abstraction {
                 folios.add(one.page().equals(zeroPage(window)) ? one.page() : frame(view.head(window.n(one.page()))));
             }
         }
-        return new HardwareEvent.BlockLeft(written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
+        return new HardwareEvent.BlockAfterStep(
+                written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
     }
 
     /** Whether the return code is this rejection. */
@@ -182,9 +183,9 @@ final class Abstraction {
     }
 
     /** The implementation's reference counts and leaked saved tags. */
-    Ledger ledger(Machine spec) {
+    Accounting ledger(Machine spec) {
         List<String> orphans = orphans();
-        return new Ledger(
+        return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(window.n(id))),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(window.n(id))),
                 IdMap.of(spec.bounds().slotIds(), id -> view.users(window.n(id))),
@@ -219,7 +220,7 @@ final class Abstraction {
      * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #ledger} match too;
      * false is inconclusive.
      */
-    boolean agreesPlainly(Machine spec, HolderCounts counted) {
+    boolean agreesPlainly(Machine spec, ReferenceCounts counted) {
         for (MmId id : spec.bounds().mmIds()) {
             if (!agreesOnMm(id, spec)) {
                 return false;
@@ -300,7 +301,7 @@ final class Abstraction {
     }
 
     /** Whether the implementation's counters have the expected values. */
-    boolean agreesOnCounts(HolderCounts counted) {
+    boolean agreesOnCounts(ReferenceCounts counted) {
         Bounds bounds = window.bounds();
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
             int frame = window.frameIn(pfn);

@@ -65,7 +65,7 @@ public final class Binding {
 
     /** Calls the method with ids translated by the window, and returns its {@code ResultCode}. */
     long ask(Kernel kernel, Window window) {
-        Turns.begin(window.geometry().slots());
+        HangDetector.begin(window.geometry().slots());
         try {
             return (long) method.invokeExact(kernel, window, op);
         } catch (RuntimeException | Error e) {

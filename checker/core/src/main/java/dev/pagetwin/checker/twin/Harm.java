@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.twin;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareEvent;
@@ -27,10 +27,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Harm(String property, String words) {
     /** The first user-visible violation after a step, or null. */
-    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Ledger ledger) {
+    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Accounting ledger) {
         for (Invariant invariant : Invariants.ALL) {
             if (!invariant.harm().isEmpty()) {
-                Reach reach = new Reach();
+                Checks reach = new Checks();
                 invariant.judge(after, ledger, reach);
                 if (!reach.broken().isEmpty()) {
                     return told(invariant.name(), invariant.harm(), reach);
@@ -39,7 +39,7 @@ public record Harm(String property, String words) {
         }
         for (Monitor monitor : Monitor.ALL) {
             if (!monitor.harm().isEmpty()) {
-                Reach reach = new Reach();
+                Checks reach = new Checks();
                 monitor.judge(before, events, reach);
                 if (!reach.broken().isEmpty()) {
                     return told(monitor.name(), monitor.harm(), reach);
@@ -56,9 +56,9 @@ public record Harm(String property, String words) {
      * @param due the specification's state after the step
      * @param alike whether the step's results matched
      */
-    static @Nullable Harm risk(Machine before, Machine due, Machine after, Ledger ledger, boolean alike) {
+    static @Nullable Harm risk(Machine before, Machine due, Machine after, Accounting ledger, boolean alike) {
         for (Invariant invariant : Invariants.ALL) {
-            Reach reach = new Reach();
+            Checks reach = new Checks();
             if (!invariant.risk().isEmpty()) {
                 invariant.judge(after, ledger, reach);
             }
@@ -194,21 +194,22 @@ public record Harm(String property, String words) {
     }
 
     /** Finds a page, swap slot or tag storage block that leaks because its count is too high. */
-    private static @Nullable Harm leak(Machine m, Ledger counted) {
-        Ledger due = Ledger.of(m);
+    private static @Nullable Harm leak(Machine m, Accounting counted) {
+        Accounting due = Accounting.of(m);
         Object page = tooMany(due.references(), counted.references());
         Object slot = tooMany(due.users(), counted.users());
         Object block = tooMany(due.storageUsers(), counted.storageUsers());
         if (page != null) {
-            return new Harm("ReferencesEqualCount", "page frame " + page + " leaks: it is never freed");
+            return new Harm("RefcountMatchesReferences", "page frame " + page + " leaks: it is never freed");
         }
         if (slot != null) {
-            return new Harm("UsersEqualCount", "swap slot " + slot + " leaks: it is never freed");
+            return new Harm("SwapCountMatchesEntries", "swap slot " + slot + " leaks: it is never freed");
         }
         return block == null
                 ? null
                 : new Harm(
-                        "StorageUsersEqualCount", "tag storage block " + block + " leaks: it is never reused for data");
+                        "TagBlockCountMatchesUsers",
+                        "tag storage block " + block + " leaks: it is never reused for data");
     }
 
     private static <K extends Id> @Nullable K tooMany(IdMap<K, Integer> due, IdMap<K, Integer> counted) {
@@ -220,7 +221,7 @@ public record Harm(String property, String words) {
         return null;
     }
 
-    private static Harm told(String property, String words, Reach reach) {
+    private static Harm told(String property, String words, Checks reach) {
         String place = reach.broken().get(0);
         int gap = words.contains("{1}") ? place.indexOf(' ') : -1;
         return new Harm(

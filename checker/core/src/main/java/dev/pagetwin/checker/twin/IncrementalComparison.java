@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.twin;
 
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.Touched;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.impl.WriteSet;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class IncrementalComparison {
     private final Window window;
     private final Abstraction abstraction;
-    private final Touched touched = new Touched();
-    private final HolderCounts counted;
+    private final WriteSet touched = new WriteSet();
+    private final ReferenceCounts counted;
     private final boolean[] frames;
     private final boolean[] mms;
     private final boolean whole;
@@ -29,7 +29,7 @@ final class IncrementalComparison {
     IncrementalComparison(Kernel kernel, Window window, Abstraction abstraction) {
         this.window = window;
         this.abstraction = abstraction;
-        this.counted = new HolderCounts(window.bounds());
+        this.counted = new ReferenceCounts(window.bounds());
         this.frames = new boolean[window.bounds().pages()];
         this.mms = new boolean[window.bounds().mms()];
         // With contpte or managed tag storage, a write can affect PTEs or pages that were not written.
@@ -47,8 +47,8 @@ final class IncrementalComparison {
         touched.clear();
     }
 
-    /** The counters of a state, as {@link Ledger#of} gives them. */
-    Ledger ledger(Machine m) {
+    /** The counters of a state, as {@link Accounting#of} gives them. */
+    Accounting ledger(Machine m) {
         counted.count(m);
         return counted.ledger();
     }

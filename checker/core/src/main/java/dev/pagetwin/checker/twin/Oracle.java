@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.twin;
 
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Reach;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.BlockChange;
@@ -24,26 +24,26 @@ public final class Oracle {
     private final long[] monitors = new long[Monitor.ALL.size()];
     private final boolean[] met = new boolean[Monitor.ALL.size()];
     private long monitored;
-    private @Nullable HolderCounts counted;
+    private @Nullable ReferenceCounts counted;
     private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
 
     /** The last state checked; cached because many steps change nothing. */
     private @Nullable Machine judged;
 
-    private @Nullable Ledger judgedLedger;
+    private @Nullable Accounting judgedLedger;
     private List<String> judgedBroken = List.of();
     private final long[] reached = new long[Invariants.ALL.size()];
 
     /** The names of the violated invariants, assuming correct reference counts. */
     public List<String> judge(Machine m) {
-        HolderCounts all = counted == null ? new HolderCounts(m.bounds()) : counted;
+        ReferenceCounts all = counted == null ? new ReferenceCounts(m.bounds()) : counted;
         counted = all;
         all.count(m);
         return judge(m, all.ledger());
     }
 
     /** The names of the violated invariants, in catalogue order. */
-    public List<String> judge(Machine m, Ledger ledger) {
+    public List<String> judge(Machine m, Accounting ledger) {
         if (m == judged && Objects.equals(ledger, judgedLedger)) {
             for (int i = 0; i < invariants.length; i++) {
                 invariants[i] += reached[i];
@@ -57,11 +57,11 @@ public final class Oracle {
         return broken;
     }
 
-    private List<String> broken(Machine m, Ledger ledger) {
+    private List<String> broken(Machine m, Accounting ledger) {
         List<String> broken = new ArrayList<>();
         for (int i = 0; i < invariants.length; i++) {
             Invariant invariant = Invariants.ALL.get(i);
-            Reach reach = new Reach();
+            Checks reach = new Checks();
             invariant.judge(m, ledger, reach);
             reached[i] = reach.reached();
             invariants[i] += reached[i];
@@ -81,7 +81,7 @@ public final class Oracle {
         BlockChange.count(events, blocks);
         for (int i = 0; i < monitors.length; i++) {
             Monitor monitor = Monitor.ALL.get(i);
-            Reach reach = new Reach();
+            Checks reach = new Checks();
             monitor.judge(before, events, reach);
             monitors[i] += reach.reached();
             met[i] = reach.reached() > 0;

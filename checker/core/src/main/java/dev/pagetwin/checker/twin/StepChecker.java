@@ -5,7 +5,7 @@ import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -32,7 +32,7 @@ public final class StepChecker {
     private final Window window;
     private final Abstraction abstraction;
     private final Oracle oracle = new Oracle();
-    private final HolderCounts counted;
+    private final ReferenceCounts counted;
     private final List<HardwareEvent> events = new ArrayList<>();
     private final CompareInterval pace;
     private final @Nullable IncrementalComparison increment;
@@ -67,7 +67,7 @@ public final class StepChecker {
         this.window = window;
         this.pace = pace;
         this.abstraction = new Abstraction(kernel.view(), window);
-        this.counted = new HolderCounts(window.bounds());
+        this.counted = new ReferenceCounts(window.bounds());
         this.increment =
                 pace.equals(CompareInterval.WHOLE) ? null : new IncrementalComparison(kernel, window, abstraction);
         kernel.setListener(listener(events, window));
@@ -91,8 +91,8 @@ public final class StepChecker {
             }
 
             @Override
-            public void tagsWrittenAstray(int pfn) {
-                events.add(new HardwareEvent.TagsAstray(Pfn.of(w.frameOut(pfn))));
+            public void tagsWrittenWithoutStorage(int pfn) {
+                events.add(new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(w.frameOut(pfn))));
             }
 
             @Override
@@ -101,8 +101,8 @@ public final class StepChecker {
             }
 
             @Override
-            public void blockTaken(int block) {
-                events.add(new HardwareEvent.BlockTaken(Pfn.of(w.frameOut(block))));
+            public void blockReserved(int block) {
+                events.add(new HardwareEvent.BlockReserved(Pfn.of(w.frameOut(block))));
             }
 
             @Override
@@ -121,8 +121,8 @@ public final class StepChecker {
             }
 
             @Override
-            public void entryWritten(int mm, int va, long was, long now) {
-                events.add(new HardwareEvent.EntryWritten(
+            public void pteWritten(int mm, int va, long was, long now) {
+                events.add(new HardwareEvent.PteWritten(
                         MmId.of(w.mmOut(mm)), Va.of(w.vaOut(va)),
                         Abstraction.translation(w, was), Abstraction.translation(w, now)));
             }
@@ -147,7 +147,7 @@ public final class StepChecker {
     }
 
     /** The implementation's current reference counts and leaked saved tags. */
-    public Ledger implLedger(Machine spec) {
+    public Accounting implLedger(Machine spec) {
         return abstraction.ledger(spec);
     }
 
@@ -197,7 +197,7 @@ public final class StepChecker {
         List<Difference> differences = new ArrayList<>();
         try {
             if (states) {
-                differences.addAll(differences(Parts.BETWEEN_STEPS, before, observe(before)));
+                differences.addAll(differences(OracleChecks.BETWEEN_STEPS, before, observe(before)));
             }
             boolean rejected = spec.result() instanceof Result.Rejected;
             Snapshot was = inside && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
@@ -208,7 +208,7 @@ public final class StepChecker {
             seeBlocks(before);
             boolean same = answer.equals(spec.result())
                     || answer.text().equals(spec.result().text());
-            if (!same && !off.has(Parts.RESULTS)) {
+            if (!same && !off.has(OracleChecks.RESULTS)) {
                 differences.add(new Difference("result", spec.result().text(), answer.text()));
             }
             if (compare == Compare.RESULTS) {
@@ -227,12 +227,12 @@ public final class StepChecker {
             if (!broken.isEmpty()) {
                 return new Divergence(FailureClass.INVARIANT, (int) step, List.of(), List.copyOf(broken));
             }
-            if (inside && !off.has(Parts.REPRESENTATION)) {
+            if (inside && !off.has(OracleChecks.REPRESENTATION)) {
                 kernel.checkRep();
             }
             return null;
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            return off.has(Parts.CRASH) && !(e instanceof RepError) ? null : threw(e, step);
+            return off.has(OracleChecks.CRASH) && !(e instanceof RepError) ? null : threw(e, step);
         }
     }
 
@@ -241,7 +241,7 @@ public final class StepChecker {
         try {
             return Abstraction.result(new Binding(op).ask(kernel, window));
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            if (off.has(Parts.CRASH)) {
+            if (off.has(OracleChecks.CRASH)) {
                 return spec.result();
             }
             throw e;
@@ -358,7 +358,7 @@ public final class StepChecker {
         }
         Set<HardwareEvent> blocks = new LinkedHashSet<>();
         for (HardwareEvent event : events) {
-            if (event instanceof HardwareEvent.EntryWritten written) {
+            if (event instanceof HardwareEvent.PteWritten written) {
                 HardwareEvent block = abstraction.block(written, before.bounds());
                 if (block != null) {
                     blocks.add(block);
@@ -369,14 +369,14 @@ public final class StepChecker {
     }
 
     /** The implementation's state as read by {@link Abstraction}. */
-    private record Observed(Machine machine, Ledger ledger) {}
+    private record Observed(Machine machine, Accounting ledger) {}
 
     private Observed observe(Machine spec) {
         return new Observed(abstraction.machine(spec), abstraction.ledger(spec));
     }
 
     private List<Difference> differences(String prefix, Machine spec, Observed impl) {
-        Ledger derived = Ledger.of(spec);
+        Accounting derived = Accounting.of(spec);
         if (impl.machine().equals(spec) && impl.ledger().equals(derived)) {
             return List.of();
         }

@@ -15,7 +15,7 @@ public final class Thrown {
 
     /** The exception's text for a counterexample file, independent of JIT state. */
     static String text(Throwable e) {
-        String text = e instanceof Turns.Endless
+        String text = e instanceof HangDetector.Hang
                 ? message(e)
                 : e.getClass().getSimpleName() + (byMachine(e) ? "" : ": " + message(e));
         String place = place(e);
@@ -37,7 +37,7 @@ public final class Thrown {
     public static @Nullable String place(Throwable e) {
         for (StackTraceElement frame : e.getStackTrace()) {
             String type = frame.getClassName();
-            boolean ours = type.startsWith("dev.pagetwin.checker.") && !type.equals(Turns.class.getName());
+            boolean ours = type.startsWith("dev.pagetwin.checker.") && !type.equals(HangDetector.class.getName());
             if (ours || type.startsWith("run.endive.")) {
                 return null;
             }
@@ -46,7 +46,7 @@ public final class Thrown {
                 String what = byMachine(e) && e.getMessage() != null
                         ? ""
                         : e.getClass().getSimpleName() + ": ";
-                return e instanceof Turns.Endless
+                return e instanceof HangDetector.Hang
                         ? place + ": " + message(e)
                         : place + ", in " + frame.getMethodName() + ": " + what + message(e);
             }

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.twin;
 
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Ledger;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -112,7 +112,7 @@ public final class Twin {
     }
 
     /** The implementation's current reference counts and leaked saved tags. */
-    public Ledger implLedger() {
+    public Accounting implLedger() {
         return other.implLedger(machine);
     }
 

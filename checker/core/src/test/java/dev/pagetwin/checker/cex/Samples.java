@@ -81,7 +81,7 @@ final class Samples {
         "\u4e2d",
         "\ud83d\ude00"
     };
-    private static final String[] PROPERTIES = {"NoLostTags", "NoStaleTags", "UsersEqualCount", "X"};
+    private static final String[] PROPERTIES = {"NoLostTags", "NoStaleTags", "SwapCountMatchesEntries", "X"};
 
     private final Random random;
 

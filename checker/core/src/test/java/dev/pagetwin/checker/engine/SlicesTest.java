@@ -26,7 +26,7 @@ class SlicesTest {
     private static final int PARTITIONS = 64;
 
     /** Expands a level into shuffle messages. */
-    private interface Way {
+    private interface Formula {
         List<ShuffleMessage> sent(SliceWork work, Slice slice, int level, List<SentKeys> known);
     }
 
@@ -40,7 +40,7 @@ class SlicesTest {
         return sliced(model, slices, SlicesTest::plainly);
     }
 
-    private static SearchResult sliced(Model model, int slices, Way way) throws IOException {
+    private static SearchResult sliced(Model model, int slices, Formula way) throws IOException {
         SliceWork work = new SliceWork(model, PARTITIONS, slices);
         SlicedSearch course = new SlicedSearch(model, ProgressListener.NONE);
         List<List<Slice>> levels = new ArrayList<>();
@@ -123,7 +123,7 @@ class SlicesTest {
     }
 
     /** Simulates failed task attempts, lost output and lost caches. */
-    private static Way mishaps(Random random) {
+    private static Formula mishaps(Random random) {
         return (work, slice, level, known) -> {
             List<ShuffleMessage> parcels = plainly(work, slice, level, known);
             SentKeys warm = known.get(slice.number);

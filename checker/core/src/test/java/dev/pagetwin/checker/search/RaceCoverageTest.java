@@ -46,7 +46,7 @@ class RaceCoverageTest {
 
     @Test
     void anOverlapThatWasTakenIsReached() {
-        RaceCoverage.Overlap unuse = new RaceCoverage.Overlap(inFlight("swapoff"), kind("unuse"));
+        RaceCoverage.Race unuse = new RaceCoverage.Race(inFlight("swapoff"), kind("unuse"));
         RaceCoverage overlaps = new RaceCoverage();
         assertThat(overlaps.neverReached()).contains(unuse);
         overlaps.count(leaving(), kind("unuse"));
@@ -64,7 +64,7 @@ class RaceCoverageTest {
     @Test
     void whatIsSaidToBeImpossibleAndHappensIsNamed() {
         RaceCoverage overlaps = new RaceCoverage();
-        RaceCoverage.Overlap wrong = new RaceCoverage.Overlap(inFlight("swapoff"), kind("flush-slot"));
+        RaceCoverage.Race wrong = new RaceCoverage.Race(inFlight("swapoff"), kind("flush-slot"));
         assertThat(ImpossibleRaces.why(wrong)).isNotNull();
         overlaps.count(leaving(), kind("flush-slot"));
         assertThat(overlaps.reachedInSpite()).isEqualTo(List.of(wrong));

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.twin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.search.Generator;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -26,7 +26,7 @@ class HarmTest {
                         Machine before = m;
                         Op op = walk.next(m);
                         m = op.apply(m).machine();
-                        Ledger ledger = Ledger.of(m);
+                        Accounting ledger = Accounting.of(m);
                         assertThat(Harm.of(m, List.of(), m, ledger))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();

@@ -113,7 +113,7 @@ final class Region {
         public void flagSet(@PfnNo int pfn) {}
 
         @Override
-        public void entryWritten(int mm, @VpnNo int va, long was, long now) {
+        public void pteWritten(int mm, @VpnNo int va, long was, long now) {
             writes++;
         }
 

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.audit;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.search.Assumptions;
 import dev.pagetwin.checker.search.CoveragePoints;
@@ -28,7 +28,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param explored results of exhaustive search, per preset; empty if not requested
  */
 public record BlindSpots(
-        int presets, long steps, long seed, CoveragePoints random, boolean targets, List<CoverageModel.Met> explored) {
+        int presets,
+        long steps,
+        long seed,
+        CoveragePoints random,
+        boolean targets,
+        List<CoverageModel.Reachable> explored) {
     /** The total step count that the coverage targets assume. */
     public static final long USUAL_STEPS = 2_000_000;
 
@@ -136,12 +141,14 @@ public record BlindSpots(
     }
 
     /** The text report: coverage tables and the names of uncovered points. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>();
         lines.add("random: " + number(steps) + " steps in " + counted(presets, "preset") + ", seed " + seed);
         if (!explored.isEmpty()) {
-            long states = explored.stream().mapToLong(CoverageModel.Met::states).sum();
-            long whole = explored.stream().filter(CoverageModel.Met::exhausted).count();
+            long states =
+                    explored.stream().mapToLong(CoverageModel.Reachable::states).sum();
+            long whole =
+                    explored.stream().filter(CoverageModel.Reachable::exhausted).count();
             lines.add("exhaustive: " + number(states) + " states in " + counted(explored.size(), "preset") + ", "
                     + whole + " of them exhausted; a pair is two consecutive steps");
         }
@@ -175,7 +182,7 @@ public record BlindSpots(
         return lines;
     }
 
-    private static void named(String what, Group group, List<String> names, List<String> lines, Paint paint) {
+    private static void named(String what, Group group, List<String> names, List<String> lines, Colours paint) {
         if (!names.isEmpty()) {
             lines.add("");
             lines.add(paint.strong(what + group.words()));
@@ -220,7 +227,7 @@ public record BlindSpots(
         return json;
     }
 
-    private static JsonElement json(CoverageModel.Met met) {
+    private static JsonElement json(CoverageModel.Reachable met) {
         JsonObject json = new JsonObject();
         json.addProperty("preset", met.preset().name());
         json.addProperty("states", met.states());

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.twin.Ablation;
 import dev.pagetwin.checker.twin.Divergence;
-import dev.pagetwin.checker.twin.Part;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleCheck;
+import dev.pagetwin.checker.twin.OracleChecks;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -45,13 +45,13 @@ record BugTrace(
                 cex.ops(),
                 fitting,
                 whole,
-                run(Ablation.of(Parts.meant(Parts.PROPERTIES)), bug, fitting, cex.ops()),
-                run(Ablation.of(Parts.meant(Parts.COMPARISONS)), bug, fitting, cex.ops()));
+                run(Ablation.of(OracleChecks.meant(OracleChecks.PROPERTIES)), bug, fitting, cex.ops()),
+                run(Ablation.of(OracleChecks.meant(OracleChecks.COMPARISONS)), bug, fitting, cex.ops()));
     }
 
     /** The failure when only checks of this kind (comparisons or invariants) are on. */
     @Nullable
-    Divergence among(Part part) {
+    Divergence among(OracleCheck part) {
         return part.isProperty() ? named : compared;
     }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.audit;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
-import dev.pagetwin.checker.twin.Part;
+import dev.pagetwin.checker.twin.OracleCheck;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * @param losses the seeded bugs that trip this check at their first failing step, with the effect of disabling it
  * @param own the bugs that no other check of its kind (comparison or invariant) detects at that step
  */
-public record CheckContribution(Part part, List<DetectionChange> losses, List<SeededBug> own) {
+public record CheckContribution(OracleCheck part, List<DetectionChange> losses, List<SeededBug> own) {
     /** The number of bugs with this detection result. */
     public int count(Detection fate) {
         return (int) losses.stream().filter(loss -> loss.fate() == fate).count();

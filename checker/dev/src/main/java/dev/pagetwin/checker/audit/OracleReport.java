@@ -3,11 +3,11 @@ package dev.pagetwin.checker.audit;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.catalogue.SeededBug;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.text.Wrap;
-import dev.pagetwin.checker.twin.Part;
+import dev.pagetwin.checker.twin.OracleCheck;
 import dev.pagetwin.checker.twin.ValueText;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public record OracleReport(int bugs, boolean whole, SearchBudget patience, List<
     }
 
     /** The text report. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         String how = bugs + (bugs == 1 ? " bug, " : " bugs, each ") + "replayed from its counterexample with "
                 + "full state comparison and one part of the oracle disabled at a time. ";
         List<String> lines = new ArrayList<>(Wrap.words("", how + patience(patience)));
@@ -168,7 +168,7 @@ public record OracleReport(int bugs, boolean whole, SearchBudget patience, List<
     }
 
     /** One check as JSON. */
-    public static JsonObject json(Part part) {
+    public static JsonObject json(OracleCheck part) {
         JsonObject json = new JsonObject();
         json.addProperty("name", part.name());
         json.addProperty("kind", ValueText.text(part.kind()));

@@ -87,15 +87,15 @@ public final class Reasons {
                     "Its bugs also free a page with visible tags, or miscount. Freeing a page that is still in a "
                             + "shmem file breaks only this invariant."),
             entry(
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "The two PG_anon_exclusive invariants imply it. It states the flag's purpose without "
                             + "relying on the flag."),
             entry(
-                    "FileIsSoleUser",
+                    "ShmemSlotHasOneUser",
                     "Its bug also gives a slot two pages. A swap PTE that refers to a shmem file's "
                             + "slot breaks only this invariant."),
             entry(
-                    "SwapEntryNamesSlotInUse",
+                    "SwapEntrySlotIsInUse",
                     "Its bug also miscounts. A swap entry that refers to a free slot breaks " + "only this invariant."),
             entry(
                     "SlotInUseIsReferenced",
@@ -106,11 +106,11 @@ public final class Reasons {
                     "An event monitor also detects its bug. Exploring the specification alone emits no events, "
                             + "so only this invariant detects it there."),
             entry(
-                    "TagsAndDataAreApart",
+                    "TagBlockHoldsTagsOrData",
                     "Its bugs also corrupt data that a program reads. A tag block that overlaps an unwritten "
                             + "data page breaks only this invariant."),
             entry(
-                    "FolioHasStorageWhole",
+                    "TagStorageCoversFolio",
                     "Its bug also makes a page without tag storage accessible. A folio whose PTEs are "
                             + "all inaccessible breaks only this invariant."));
 

@@ -6,8 +6,8 @@ import dev.pagetwin.checker.search.Generator;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.twin.Ablation;
 import dev.pagetwin.checker.twin.Divergence;
-import dev.pagetwin.checker.twin.Part;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleCheck;
+import dev.pagetwin.checker.twin.OracleChecks;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -51,15 +51,17 @@ public final class Redundancy {
     }
 
     /** Measures the contribution of one check. */
-    public CheckContribution worth(Part part) {
+    public CheckContribution worth(OracleCheck part) {
         List<DetectionChange> losses = new ArrayList<>();
         List<SeededBug> own = new ArrayList<>();
         cases.forEach((bug, one) -> {
-            if (Parts.speaking(one.whole()).contains(part.name())) {
+            if (OracleChecks.speaking(one.whole()).contains(part.name())) {
                 losses.add(loss(one, Set.of(part.name())));
             }
             Divergence among = one.among(part);
-            if (among != null && Parts.speaking(among).contains(part.name()) && isMissed(one, part, among.step())) {
+            if (among != null
+                    && OracleChecks.speaking(among).contains(part.name())
+                    && isMissed(one, part, among.step())) {
                 own.add(bug);
             }
         });
@@ -67,8 +69,9 @@ public final class Redundancy {
     }
 
     /** Whether all other checks of the same kind (comparison or invariant) pass at that step. */
-    private static boolean isMissed(BugTrace one, Part part, int step) {
-        Set<String> off = new HashSet<>(Parts.meant(part.isProperty() ? Parts.COMPARISONS : Parts.PROPERTIES));
+    private static boolean isMissed(BugTrace one, OracleCheck part, int step) {
+        Set<String> off = new HashSet<>(
+                OracleChecks.meant(part.isProperty() ? OracleChecks.COMPARISONS : OracleChecks.PROPERTIES));
         off.add(part.name());
         Divergence left = one.run(Ablation.of(off));
         return left == null || left.step() > step;
@@ -88,7 +91,7 @@ public final class Redundancy {
         }
         if (left != null) {
             Detection fate = left.step() == step ? Detection.SAME : Detection.LATER;
-            return new DetectionChange(one.bug(), fate, step, left.step(), List.copyOf(Parts.speaking(left)));
+            return new DetectionChange(one.bug(), fate, step, left.step(), List.copyOf(OracleChecks.speaking(left)));
         }
         return anew(one, off, step);
     }
@@ -115,7 +118,8 @@ public final class Redundancy {
             Divergence found = walk(twin, RandomSearch.walk(generator(one), patience.seed(), run), ops);
             steps += ops.size();
             if (found != null && one.isShownBy(ops)) {
-                return new DetectionChange(one.bug(), Detection.ANEW, step, steps, List.copyOf(Parts.speaking(found)));
+                return new DetectionChange(
+                        one.bug(), Detection.ANEW, step, steps, List.copyOf(OracleChecks.speaking(found)));
             }
         }
         return new DetectionChange(one.bug(), Detection.LOST, step, 0, List.of());

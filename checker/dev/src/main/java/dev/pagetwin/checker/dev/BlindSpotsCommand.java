@@ -6,9 +6,9 @@ import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
-import dev.pagetwin.checker.options.SeedChoice;
+import dev.pagetwin.checker.options.SeedOptions;
 import dev.pagetwin.checker.run.Explorer;
-import dev.pagetwin.checker.run.PresetChoice;
+import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.search.CoveragePoints;
 import dev.pagetwin.checker.search.GeneratorCoverage;
 import dev.pagetwin.checker.search.pair.CoverageModel;
@@ -54,7 +54,7 @@ final class BlindSpotsCommand extends Command {
     private @Nullable Long steps;
 
     @Mixin
-    private SeedChoice chance = new SeedChoice();
+    private SeedOptions chance = new SeedOptions();
 
     @Option(
             names = "--explore",
@@ -79,8 +79,8 @@ final class BlindSpotsCommand extends Command {
         if (explore.isEmpty()) {
             reject("without --explore", "--depth");
         }
-        List<Preset> chosen = PresetChoice.of(presets);
-        List<Preset> small = explore.isEmpty() ? List.of() : PresetChoice.of(explore);
+        List<Preset> chosen = PresetSelection.of(presets);
+        List<Preset> small = explore.isEmpty() ? List.of() : PresetSelection.of(explore);
         Long given = steps;
         long all = given == null ? BlindSpots.USUAL_STEPS : given;
         try (ProgressReporter meter = meter("blindspots")) {
@@ -111,8 +111,8 @@ final class BlindSpotsCommand extends Command {
         return met;
     }
 
-    private List<CoverageModel.Met> explored(List<Preset> small, ProgressReporter meter) {
-        List<CoverageModel.Met> explored = new ArrayList<>();
+    private List<CoverageModel.Reachable> explored(List<Preset> small, ProgressReporter meter) {
+        List<CoverageModel.Reachable> explored = new ArrayList<>();
         for (Preset preset : small) {
             try {
                 Options options =

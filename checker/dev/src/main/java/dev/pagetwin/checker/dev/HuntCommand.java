@@ -11,17 +11,17 @@ import dev.pagetwin.checker.html.CexReportData;
 import dev.pagetwin.checker.html.RunPage;
 import dev.pagetwin.checker.html.RunPages;
 import dev.pagetwin.checker.html.Throughput;
+import dev.pagetwin.checker.options.BudgetOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.Effort;
-import dev.pagetwin.checker.options.EngineChoice;
+import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.options.SeedChoice;
+import dev.pagetwin.checker.options.SeedOptions;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.HuntReport;
 import dev.pagetwin.checker.report.LengthsReport;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.Failures;
@@ -77,10 +77,10 @@ final class HuntCommand extends Command {
     private boolean all;
 
     @ArgGroup
-    private Effort effort = new Effort();
+    private BudgetOptions effort = new BudgetOptions();
 
     @Mixin
-    private SeedChoice chance = new SeedChoice();
+    private SeedOptions chance = new SeedOptions();
 
     @Option(
             names = "--seeds",
@@ -108,7 +108,7 @@ final class HuntCommand extends Command {
     private boolean bless;
 
     @Mixin
-    private EngineChoice engine = new EngineChoice();
+    private EngineOptions engine = new EngineOptions();
 
     @Mixin
     private Reports reports = new Reports();
@@ -152,7 +152,7 @@ final class HuntCommand extends Command {
                 .toList();
         return new RunResult(
                 tests,
-                report.lines(Paint.PLAIN),
+                report.lines(Colours.PLAIN),
                 report.sentence().replaceFirst("^\\w+: ", ""),
                 report.json(),
                 last -> RunPages.of(report, links, throughput).html(last));
@@ -178,7 +178,7 @@ final class HuntCommand extends Command {
         try (ProgressReporter meter = meter("hunt")) {
             for (SeededBug bug : bugs) {
                 long begun = System.nanoTime();
-                List<Hunt.Catch> caught = new ArrayList<>();
+                List<Hunt.Detected> caught = new ArrayList<>();
                 for (long one : from) {
                     String which = String.format(
                             Locale.ROOT, "%d of %d, %s, seed %d", rows.size() + 1, bugs.size(), bug.id(), one);
@@ -215,7 +215,7 @@ final class HuntCommand extends Command {
         return bugs;
     }
 
-    private Hunt.Catch caught(SeededBug bug, Compare what, @Nullable Cluster cluster, Progress progress) {
+    private Hunt.Detected caught(SeededBug bug, Compare what, @Nullable Cluster cluster, Progress progress) {
         Long steps = effort.steps();
         if (cluster == null || steps == null) {
             return new Hunt(chance.seed(), stop()).bug(bug, what, effort.limit(USUAL), progress);
@@ -231,7 +231,7 @@ final class HuntCommand extends Command {
             SeededBug bug, String which, @Nullable Cluster cluster, @Nullable Bless blessing, Progress meter) {
         long begun = System.nanoTime();
         Compare what = compare == null ? bug.compare() : compare;
-        Hunt.Catch caught = caught(bug, what, cluster, progress(which, begun, meter));
+        Hunt.Detected caught = caught(bug, what, cluster, progress(which, begun, meter));
         long nanos = System.nanoTime() - begun;
         taken += caught.steps();
         throughput.at("all bugs", taken);

@@ -4,8 +4,8 @@ import dev.pagetwin.checker.cex.AtomicFile;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.linux.options.KernelChoice;
-import dev.pagetwin.checker.linux.options.KernelsChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.stop.Unsupported;
@@ -41,10 +41,10 @@ final class InjectCommand extends Command {
     private static final int BL_DISTANCE = 0x03ffffff;
 
     @Mixin
-    private KernelChoice cache = new KernelChoice();
+    private KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
-    private KernelsChoice kernel = new KernelsChoice();
+    private KernelOptions kernel = new KernelOptions();
 
     @Option(names = "--out", paramLabel = "FILE", description = "The image to write. Default: broken.Image.")
     private Path file = Path.of("broken.Image");

@@ -13,8 +13,8 @@ import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.coverage.LineTable;
-import dev.pagetwin.checker.linux.options.KernelChoice;
-import dev.pagetwin.checker.linux.options.KernelsChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.search.Progress;
@@ -39,10 +39,10 @@ abstract class KernelBenchmark extends Command {
     static final long CALLS_PER_SESSION = 80_000;
 
     @Mixin
-    KernelChoice cache = new KernelChoice();
+    KernelCacheOptions cache = new KernelCacheOptions();
 
     @Mixin
-    KernelsChoice kernel = new KernelsChoice();
+    KernelOptions kernel = new KernelOptions();
 
     @Option(names = "--seconds", paramLabel = "N", description = "CPU seconds of search. Default: 600.")
     int seconds = 600;

@@ -5,12 +5,12 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.DesignChoice;
+import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.report.Table;
-import dev.pagetwin.checker.run.PresetChoice;
+import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.large.KernelSize;
 import dev.pagetwin.checker.search.large.LargeSearch;
@@ -143,13 +143,13 @@ final class LargeCommand extends Command {
     private boolean json;
 
     @Mixin
-    private DesignChoice choice = new DesignChoice();
+    private DesignOptions choice = new DesignOptions();
 
     @Override
     public Integer call() throws InterruptedException {
         heed();
         KernelSize size = size();
-        Preset small = PairModelSource.fitting(PresetChoice.one(preset), choice.design());
+        Preset small = PairModelSource.fitting(PresetSelection.one(preset), choice.design());
         Preset chosen = small.withBounds(small.bounds().withGranules(size.granules()));
         LargeSearch.Plan plan =
                 new LargeSearch.Plan(chosen, size, tagged, steps, round, callEvery, compareEvery, lookEvery);

@@ -15,15 +15,15 @@ import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
-import dev.pagetwin.checker.options.SeedChoice;
+import dev.pagetwin.checker.options.SeedOptions;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.text.Wrap;
-import dev.pagetwin.checker.twin.Part;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleCheck;
+import dev.pagetwin.checker.twin.OracleChecks;
 import dev.pagetwin.checker.twin.ValueText;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ final class OracleCommand extends Command {
     private @Nullable Long steps;
 
     @Mixin
-    private SeedChoice chance = new SeedChoice();
+    private SeedOptions chance = new SeedOptions();
 
     @Option(
             names = "--counterexamples",
@@ -100,10 +100,10 @@ final class OracleCommand extends Command {
 
     private int list() {
         if (json) {
-            print(Json.array(Parts.ALL, OracleReport::json));
+            print(Json.array(OracleChecks.ALL, OracleReport::json));
             return ExitCode.PASS;
         }
-        for (Part part : Parts.ALL) {
+        for (OracleCheck part : OracleChecks.ALL) {
             String kind = part.isProperty() ? " (" + ValueText.text(part.kind()) + ")" : "";
             out().println(paint().strong(part.name()) + kind);
             print(Wrap.words("  ", part.sentence()));
@@ -114,7 +114,7 @@ final class OracleCommand extends Command {
     private Set<String> off() {
         Set<String> off = new LinkedHashSet<>();
         for (String word : without) {
-            List<String> meant = Parts.meant(word);
+            List<String> meant = OracleChecks.meant(word);
             if (meant.isEmpty()) {
                 throw new BadInput("--without " + word
                         + ": unknown, expected a part of the oracle; see pagetwin dev oracle --list");
@@ -157,8 +157,8 @@ final class OracleCommand extends Command {
 
     private int each(Redundancy redundancy, SearchBudget patience, ProgressReporter meter) {
         List<CheckContribution> rows = new ArrayList<>();
-        for (Part part : Parts.ALL) {
-            meter.at("without " + part.name(), rows.size(), Parts.ALL.size());
+        for (OracleCheck part : OracleChecks.ALL) {
+            meter.at("without " + part.name(), rows.size(), OracleChecks.ALL.size());
             rows.add(redundancy.worth(part));
         }
         boolean whole = redundancy.bugs() == SeededBugs.ALL.size();

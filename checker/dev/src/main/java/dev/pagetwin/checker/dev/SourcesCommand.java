@@ -4,12 +4,12 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.SourceTrees;
-import dev.pagetwin.checker.linux.options.KernelChoice;
-import dev.pagetwin.checker.linux.options.MirrorChoice;
+import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.MirrorOptions;
+import dev.pagetwin.checker.options.BudgetOptions;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Effort;
 import dev.pagetwin.checker.options.ProgressReporter;
-import dev.pagetwin.checker.options.SeedChoice;
+import dev.pagetwin.checker.options.SeedOptions;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
 import dev.pagetwin.checker.search.RandomSearch;
@@ -66,16 +66,16 @@ final class SourcesCommand extends Command {
     private List<String> kernels = new ArrayList<>();
 
     @ArgGroup
-    private Effort effort = new Effort();
+    private BudgetOptions effort = new BudgetOptions();
 
     @Mixin
-    private SeedChoice chance = new SeedChoice();
+    private SeedOptions chance = new SeedOptions();
 
     @Mixin
-    private KernelChoice choice = new KernelChoice();
+    private KernelCacheOptions choice = new KernelCacheOptions();
 
     @Mixin
-    private MirrorChoice mirror = new MirrorChoice();
+    private MirrorOptions mirror = new MirrorOptions();
 
     @Option(names = "--out", paramLabel = "DIR", description = "Write each counterexample to this directory.")
     private @Nullable Path out;
@@ -114,7 +114,7 @@ final class SourcesCommand extends Command {
             return;
         }
         try (ProgressReporter meter = meter("dev sources")) {
-            SourceDesign design = SourceDesign.of(new SourceDesign.Wanted(sources, tree, null));
+            SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
             List<Counterexample> found = found(design, kernel + ", " + name, meter);
             holds &= found.isEmpty();
             if (found.isEmpty()) {

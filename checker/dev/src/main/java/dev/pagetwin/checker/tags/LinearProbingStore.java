@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.tags;
 
 import dev.pagetwin.impl.arch.mte.store.ArrayBytes;
-import dev.pagetwin.impl.arch.mte.store.TagRecords;
+import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A baseline tag store: one buffer per page, in a linear-probing hash table with a load factor of at most 65%, like
  * Agrona's {@code Long2ObjectHashMap}.
  */
-final class LinearProbingStore implements TagRecords {
+final class LinearProbingStore implements SavedTagStore {
     private static final double FULL = 0.65;
 
     private final int tagBytes;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.tags;
 
 import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.impl.arch.mte.store.CompressedRecords;
-import dev.pagetwin.impl.arch.mte.store.MapRecords;
-import dev.pagetwin.impl.arch.mte.store.SlabRecords;
-import dev.pagetwin.impl.arch.mte.store.SpilledRecords;
-import dev.pagetwin.impl.arch.mte.store.TagRecords;
+import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
+import dev.pagetwin.impl.arch.mte.store.MapTagStore;
+import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
+import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
+import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,20 +21,20 @@ public final class StoreCosts {
 
     /** Makes a store. */
     private interface Maker {
-        TagRecords of(int tagBytes, int pages);
+        SavedTagStore of(int tagBytes, int pages);
     }
 
     private record Store(String name, Maker maker) {}
 
     private static final List<Store> STORES = List.of(
-            new Store("slab", (tagBytes, pages) -> new SlabRecords(tagBytes)),
-            new Store("compressed", (tagBytes, pages) -> new CompressedRecords(tagBytes)),
+            new Store("slab", (tagBytes, pages) -> new SlabTagStore(tagBytes)),
+            new Store("compressed", (tagBytes, pages) -> new CompressedTagStore(tagBytes)),
             new Store("spilled", StoreCosts::spilled),
-            new Store("map", (tagBytes, pages) -> new MapRecords(tagBytes)),
+            new Store("map", (tagBytes, pages) -> new MapTagStore(tagBytes)),
             new Store("probed", (tagBytes, pages) -> new LinearProbingStore(tagBytes)));
 
-    private static TagRecords spilled(int tagBytes, int pages) {
-        return new SpilledRecords(new SlabRecords(tagBytes), tagBytes, (long) pages / 4 * tagBytes);
+    private static SavedTagStore spilled(int tagBytes, int pages) {
+        return new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) pages / 4 * tagBytes);
     }
 
     /**
@@ -121,14 +121,14 @@ public final class StoreCosts {
         long bytes = 0;
         long fileBytes = 0;
         for (int round = 0; round < rounds; round++) {
-            TagRecords records = store.maker().of((granules + 1) >> 1, pages);
+            SavedTagStore records = store.maker().of((granules + 1) >> 1, pages);
             long begun = System.nanoTime();
             for (int page = 0; page < pages; page++) {
                 records.put(page, tags[page]);
             }
             nanos[0][round] = System.nanoTime() - begun;
             bytes = records.bytes();
-            fileBytes = records instanceof SpilledRecords spilled ? spilled.fileBytes() : 0;
+            fileBytes = records instanceof SpillingTagStore spilled ? spilled.fileBytes() : 0;
             restore(records, tags, nanos[1], nanos[2], round);
             if (records instanceof Closeable open) {
                 open.close();
@@ -139,7 +139,7 @@ public final class StoreCosts {
                 distribution.text(), store.name(), pages, bytes, fileBytes, median(nanos[0]), staged, median(nanos[2]));
     }
 
-    private void restore(TagRecords records, byte[][] tags, long[] stageNanos, long[] restoreNanos, int round) {
+    private void restore(SavedTagStore records, byte[][] tags, long[] stageNanos, long[] restoreNanos, int round) {
         byte[][] out = new byte[STAGED_AT_ONCE][(granules + 1) >> 1];
         for (int begin = 0; begin < pages; begin += STAGED_AT_ONCE) {
             int end = Math.min(pages, begin + STAGED_AT_ONCE);

@@ -26,12 +26,12 @@ class BlindSpotsNightly {
             walks.run(0, share);
             met.add(walks.spots());
         }
-        List<CoverageModel.Met> explored = new ArrayList<>();
+        List<CoverageModel.Reachable> explored = new ArrayList<>();
         for (Preset preset : Presets.family("tiny")) {
             explored.add(CoverageModel.met(preset, Question.ANY, Options.defaults()));
         }
         BlindSpots report = new BlindSpots(Presets.ALL.size(), share * Presets.ALL.size(), 0, met, true, explored);
-        assertThat(explored).allMatch(CoverageModel.Met::exhausted);
+        assertThat(explored).allMatch(CoverageModel.Reachable::exhausted);
         assertThat(report.missed()).isEmpty();
         for (Group group : Group.values()) {
             assertThat(report.known(group)).as(group.words()).isPositive();

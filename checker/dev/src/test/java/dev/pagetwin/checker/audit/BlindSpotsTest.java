@@ -30,7 +30,7 @@ class BlindSpotsTest {
         return spots;
     }
 
-    private static BlindSpots report(CoveragePoints random, boolean targets, List<CoverageModel.Met> explored) {
+    private static BlindSpots report(CoveragePoints random, boolean targets, List<CoverageModel.Reachable> explored) {
         return new BlindSpots(1, 10, 0, random, targets, explored);
     }
 
@@ -70,7 +70,7 @@ class BlindSpotsTest {
 
     @Test
     void whatOnlyTheExhaustiveSearchReachesIsBlind() {
-        CoverageModel.Met met = new CoverageModel.Met(TINY, few(10, 30), 5, true);
+        CoverageModel.Reachable met = new CoverageModel.Reachable(TINY, few(10, 30), 5, true);
         BlindSpots report = report(few(0, 20), false, List.of(met));
         for (Group group : Group.values()) {
             assertThat(report.known(group)).isEqualTo(20);

@@ -22,11 +22,11 @@ class RedundancyNightly {
         assertThat(lost)
                 .isEqualTo(new TreeMap<>(Map.of(
                         "results",
-                                "tagstorage-maps-without tagstorage-peek-without tagstorage-tags-storage "
+                                "tagstorage-maps-unreserved tagstorage-peek-unreserved tagstorage-tags-storage "
                                         + "zero-page-keeps-old-tags",
-                        "pte-age", "convert-forgets-young gather-forgets-young reference-clears-one",
+                        "pte-age", "convert-forgets-young ptep-get-forgets-young reference-clears-one",
                         "folio-dirty", "zap-takes-first-only",
-                        "representation", "fold-takes-invalid",
+                        "representation", "fold-accepts-prot-none",
                         "FlagAfterTags", "copy-sets-flag-early migrate-sets-flag-early restore-sets-flag-early",
                         "NoStaleTranslation", "flags-forget-flush",
                         "CachesAreCleanAtChangeOfUse", "tagstorage-dirty-data-lines tagstorage-dirty-tag-lines",

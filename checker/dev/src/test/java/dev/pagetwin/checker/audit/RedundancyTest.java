@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.bug.SeededBugs;
 import dev.pagetwin.checker.cex.CexException;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleChecks;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ class RedundancyTest {
                 redundancy.bugs(),
                 true,
                 SearchBudget.NONE,
-                Parts.ALL.stream().map(redundancy::worth).toList());
+                OracleChecks.ALL.stream().map(redundancy::worth).toList());
     }
 
     @Test
@@ -88,7 +88,7 @@ class RedundancyTest {
     @Test
     void propertiesAndComparisonsEachFindMostBugsAloneAndNeitherAll() {
         for (String half : List.of("properties", "comparisons")) {
-            Map<Detection, Long> fates = fates(Parts.meant(half));
+            Map<Detection, Long> fates = fates(OracleChecks.meant(half));
             assertThat(fates.getOrDefault(Detection.SAME, 0L))
                     .isBetween(SeededBugs.ALL.size() / 2L, SeededBugs.ALL.size() - 1L);
         }
@@ -96,7 +96,7 @@ class RedundancyTest {
 
     @Test
     void withEverythingOffNothingIsFoundAndWithNothingOffEverythingIs() {
-        List<String> all = Parts.ALL.stream().map(part -> part.name()).toList();
+        List<String> all = OracleChecks.ALL.stream().map(part -> part.name()).toList();
         assertThat(fates(all)).isEqualTo(Map.of(Detection.LOST, (long) SeededBugs.ALL.size()));
         assertThat(fates(List.of())).isEqualTo(Map.of(Detection.SAME, (long) SeededBugs.ALL.size()));
     }

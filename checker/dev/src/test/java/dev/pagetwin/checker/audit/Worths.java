@@ -4,8 +4,8 @@ import dev.pagetwin.checker.bug.SeededBugs;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.twin.Part;
-import dev.pagetwin.checker.twin.Parts;
+import dev.pagetwin.checker.twin.OracleCheck;
+import dev.pagetwin.checker.twin.OracleChecks;
 import java.io.IOException;
 import java.util.List;
 
@@ -23,8 +23,9 @@ final class Worths {
 
     static OracleReport report(SearchBudget patience) throws IOException, CexException {
         Redundancy redundancy = redundancy(patience);
-        List<CheckContribution> rows =
-                Parts.ALL.stream().map((Part part) -> redundancy.worth(part)).toList();
+        List<CheckContribution> rows = OracleChecks.ALL.stream()
+                .map((OracleCheck part) -> redundancy.worth(part))
+                .toList();
         return new OracleReport(redundancy.bugs(), true, patience, rows);
     }
 }

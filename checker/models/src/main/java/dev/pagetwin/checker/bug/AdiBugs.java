@@ -30,12 +30,8 @@ final class AdiBugs {
                                 }
                             },
                             Paths.REFERENCE)),
-            adi("adi-zap-forgets-record", "tiny-adi", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX),
-            adi("adi-share-check-leaks-record", "tiny-adi-pin", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX),
-            adi(
-                    "adi-migration-leaks-record",
-                    "tiny-adi-migrate",
-                    "NoLeakedTagStorage",
-                    "review of " + Subjects.ADI_FIX),
-            adi("adi-split-leaks-records", "tiny-pmd-migrate", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX));
+            adi("adi-zap-leaks-tags", "tiny-adi", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX),
+            adi("adi-failed-unmap-leaks-tags", "tiny-adi-pin", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX),
+            adi("adi-migration-leaks-tags", "tiny-adi-migrate", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX),
+            adi("adi-split-leaks-tags", "tiny-pmd-migrate", "NoLeakedTagStorage", "review of " + Subjects.ADI_FIX));
 }

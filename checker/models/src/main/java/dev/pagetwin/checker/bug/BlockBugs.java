@@ -23,7 +23,7 @@ final class BlockBugs {
             storage(
                     "tagstorage-v2-blocks",
                     "tiny-storage-large",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"",
                     range(RfcBlockRange.V2::new)),
             storage(
@@ -40,31 +40,31 @@ final class BlockBugs {
             storage(
                     "tagstorage-v3-blocks",
                     "tiny-storage-order",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "derived from RFC v3 of " + Subjects.TAG_STORAGE,
                     range(RfcBlockRange.V3::new)),
             storage(
-                    "tagstorage-v3-spoils-data",
+                    "tagstorage-v3-corrupts-data",
                     "tiny-storage-beside",
                     "ProgramReadsItsData",
                     "derived from RFC v3 of " + Subjects.TAG_STORAGE,
                     range(RfcBlockRange.V3::new)),
             storage(
-                    "tagstorage-v3-mended-blocks",
+                    "tagstorage-v3-fixed-blocks",
                     "tiny-storage-odd",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "synthetic: a partial fix for RFC v3 of " + Subjects.TAG_STORAGE,
                     range(RfcBlockRange.Reply::new)),
             storage(
                     "tagstorage-region-start",
                     "tiny-storage-start",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "derived from " + Subjects.TAG_STORAGE,
                     range(RfcBlockRange.V2::new)),
             storage(
                     "tagstorage-counts-reservations",
                     "tiny-storage-large",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "a prototype that preceded " + Subjects.TAG_STORAGE,
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -80,7 +80,7 @@ final class BlockBugs {
             storage(
                     "tagstorage-last-page-keeps-block",
                     "tiny-storage",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "synthetic",
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -91,7 +91,7 @@ final class BlockBugs {
             storage(
                     "tagstorage-second-page-not-counted",
                     "tiny-storage-protect",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "synthetic",
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -102,9 +102,9 @@ final class BlockBugs {
                         }
                     })),
             storage(
-                    "tagstorage-head-has-all",
+                    "tagstorage-marks-head-only",
                     "tiny-storage-large",
-                    "FolioHasStorageWhole",
+                    "TagStorageCoversFolio",
                     "derived from " + Subjects.TAG_STORAGE,
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -115,7 +115,7 @@ final class BlockBugs {
             storage(
                     "tagstorage-split-frees-first",
                     "tiny-storage-split",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "synthetic",
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override

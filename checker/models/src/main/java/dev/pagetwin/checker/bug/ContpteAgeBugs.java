@@ -43,7 +43,7 @@ final class ContpteAgeBugs {
                         }
                     })),
             contpte(
-                    "flags-end-early",
+                    "madv-free-stops-at-first-block",
                     "tiny-contpte-age-blocks",
                     AGREEMENT,
                     "review of " + Subjects.LAZYFREE,
@@ -65,7 +65,7 @@ final class ContpteAgeBugs {
                         }
                     })),
             contpte(
-                    "gather-forgets-young",
+                    "ptep-get-forgets-young",
                     "tiny-contpte-age",
                     AGREEMENT,
                     "synthetic",

@@ -19,7 +19,7 @@ final class ContpteBugs {
 
     static final List<SeededBug> ALL = List.of(
             contpte(
-                    "fold-ignores-frames",
+                    "fold-ignores-pfn-alignment",
                     "tiny-contpte-blocks",
                     "ContpteBlockIsAligned",
                     "synthetic",
@@ -63,7 +63,7 @@ final class ContpteBugs {
                         }
                     })),
             contpte(
-                    "fold-takes-invalid",
+                    "fold-accepts-prot-none",
                     "tiny-contpte-protect",
                     AGREEMENT,
                     "synthetic",
@@ -139,7 +139,7 @@ final class ContpteBugs {
                         }
                     })),
             contpte(
-                    "clear-full-keeps-folded",
+                    "clear-full-keeps-cont",
                     "tiny-contpte-four",
                     "ContpteBlockIsWhole",
                     "v1 and v2 of " + Subjects.CONTPTE,
@@ -181,7 +181,7 @@ final class ContpteBugs {
                         }
                     })),
             contpte(
-                    "wrprotect-keeps-folded",
+                    "wrprotect-keeps-cont",
                     "tiny-contpte-fork",
                     "ContpteBlockIsUniform",
                     "synthetic",

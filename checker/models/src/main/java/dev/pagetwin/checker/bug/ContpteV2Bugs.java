@@ -11,7 +11,7 @@ final class ContpteV2Bugs {
     private ContpteV2Bugs() {}
 
     static final List<SeededBug> ALL = List.of(contpte(
-            "contpte-v2-exit-keeps-folded",
+            "contpte-v2-exit-keeps-cont",
             "tiny-contpte-fork",
             "ContpteBlockIsWhole",
             "v1 and v2 of " + Subjects.CONTPTE,

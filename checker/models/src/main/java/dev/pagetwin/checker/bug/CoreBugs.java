@@ -29,7 +29,7 @@ final class CoreBugs {
             bug(
                     "fork-forgets-swap-duplicate",
                     "tiny-fork",
-                    "UsersEqualCount",
+                    "SwapCountMatchesEntries",
                     "synthetic",
                     seam(Fork.class, k -> new Fork(k) {
                         @Override
@@ -40,7 +40,7 @@ final class CoreBugs {
             bug(
                     "fork-skips-swap-entries",
                     "tiny-fork",
-                    "NothingStoredNothingKept",
+                    "EmptyEntryReadsZero",
                     "synthetic",
                     seam(Fork.class, k -> new Fork(k) {
                         @Override
@@ -59,16 +59,21 @@ final class CoreBugs {
                             return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                         }
                     })),
-            bug("fork-keeps-write", "tiny-fork", "WritableMeansSole", "synthetic", seam(Fork.class, k -> new Fork(k) {
-                @Override
-                protected long wrprotect(long pte) {
-                    return pte;
-                }
-            })),
+            bug(
+                    "fork-keeps-write",
+                    "tiny-fork",
+                    "WritablePageHasOneOwner",
+                    "synthetic",
+                    seam(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected long wrprotect(long pte) {
+                            return pte;
+                        }
+                    })),
             bug(
                     "cow-reuses-shared-page",
                     "tiny-fork",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Cow.class, k -> new Cow(k) {
                         @Override
@@ -88,9 +93,9 @@ final class CoreBugs {
                         }
                     })),
             visible(
-                    "mprotect-opens-shared",
+                    "mprotect-makes-shared-writable",
                     "tiny-protect",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -101,7 +106,7 @@ final class CoreBugs {
             bug(
                     "cow-map-forgets-put",
                     "tiny-fork",
-                    "ReferencesEqualCount",
+                    "RefcountMatchesReferences",
                     "synthetic",
                     seam(Cow.class, k -> new Cow(k) {
                         @Override
@@ -111,9 +116,9 @@ final class CoreBugs {
                         }
                     })),
             bug(
-                    "cow-map-forgets-entry-check",
+                    "cow-map-forgets-pte-same",
                     "tiny-fork",
-                    "UsersEqualCount",
+                    "SwapCountMatchesEntries",
                     "synthetic",
                     seam(Cow.class, k -> new Cow(k) {
                         @Override
@@ -134,9 +139,9 @@ final class CoreBugs {
                         }
                     })),
             bug(
-                    "zap-forgets-map-count",
+                    "zap-forgets-mapcount",
                     "tiny-swap",
-                    "MappingsEqualCount",
+                    "MapcountMatchesMappings",
                     "synthetic",
                     seam(Zap.class, k -> new Zap(k) {
                         @Override
@@ -168,7 +173,7 @@ final class CoreBugs {
             bug(
                     "free-swap-ignores-users",
                     "tiny-sync",
-                    "SwapEntryNamesSlotInUse",
+                    "SwapEntrySlotIsInUse",
                     "synthetic",
                     seam(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override

@@ -31,7 +31,7 @@ final class HugeBugs {
             bug(
                     "pmd-split-forgets-references",
                     "tiny-pmd",
-                    "ReferencesEqualCount",
+                    "RefcountMatchesReferences",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -72,7 +72,7 @@ final class HugeBugs {
             bug(
                     "pmd-part-unmapped-unsplit",
                     "tiny-pmd",
-                    "LeafMapsOneFolio",
+                    "PmdMapsOneFolio",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -81,7 +81,7 @@ final class HugeBugs {
             bug(
                     "pmd-zap-unmaps-migration-entry",
                     "tiny-pmd-migrate",
-                    "MappingsEqualCount",
+                    "MapcountMatchesMappings",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -94,16 +94,16 @@ final class HugeBugs {
             bug(
                     "pmd-fork-keeps-exclusive",
                     "tiny-pmd-fork",
-                    "ExclusiveMeansSole",
+                    "ExclusivePageHasOneOwner",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     })),
             bug(
-                    "pmd-split-opens-migration-entry",
+                    "pmd-split-writable-migration-entry",
                     "tiny-pmd-fork",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -119,7 +119,7 @@ final class HugeBugs {
             bug(
                     "pmd-move-leaves-old",
                     "tiny-pmd-mremap",
-                    "LeafMapsOneFolio",
+                    "PmdMapsOneFolio",
                     "synthetic",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -128,7 +128,7 @@ final class HugeBugs {
             visible(
                     "pmd-protect-loses-dirty",
                     "tiny-pmd-free",
-                    "NothingStoredNothingKept",
+                    "EmptyEntryReadsZero",
                     "fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"",
                     seam(Pmd.class, k -> new Pmd(k) {
                         @Override

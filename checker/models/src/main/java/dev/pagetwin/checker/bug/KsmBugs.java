@@ -38,7 +38,7 @@ final class KsmBugs {
             bug(
                     "ksm-merges-writable-page",
                     "tiny-ksm",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Ksm.class, k -> new Ksm(k) {
                         @Override
@@ -55,7 +55,7 @@ final class KsmBugs {
             bug(
                     "ksm-forgets-reference",
                     "tiny-ksm",
-                    "ReferencesEqualCount",
+                    "RefcountMatchesReferences",
                     "synthetic",
                     seam(Ksm.class, k -> new Ksm(k) {
                         @Override

@@ -79,7 +79,7 @@ final class LargeBugs {
                         }
                     })),
             bug(
-                    "free-swap-looks-at-first-slot",
+                    "free-swap-checks-first-slot",
                     "tiny-large",
                     "NoLostTags",
                     "synthetic",

@@ -25,9 +25,9 @@ final class LargeSwapInBugs {
                         }
                     })),
             bug(
-                    "large-swap-in-trusts-entries",
+                    "large-swap-in-forgets-pte-same",
                     "tiny-large-swap-in",
-                    "MappingsEqualCount",
+                    "MapcountMatchesMappings",
                     "synthetic",
                     seam(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override

@@ -18,7 +18,7 @@ final class LazyFreeBugs {
             visible(
                     "stg-after-free-is-lost",
                     "tiny-free",
-                    "NothingStoredNothingKept",
+                    "EmptyEntryReadsZero",
                     "synthetic",
                     seam(Stg.class, k -> new Stg(k) {
                         @Override
@@ -27,7 +27,7 @@ final class LazyFreeBugs {
             bug(
                     "discard-ignores-dirty",
                     "tiny-free",
-                    "NothingStoredNothingKept",
+                    "EmptyEntryReadsZero",
                     "synthetic",
                     seam(LazyFree.class, k -> new LazyFree(k) {
                         @Override
@@ -47,16 +47,16 @@ final class LazyFreeBugs {
                         }
                     })),
             bug(
-                    "free-forgets-swap-user",
+                    "madv-free-leaks-slot",
                     "tiny-free",
-                    "UsersEqualCount",
+                    "SwapCountMatchesEntries",
                     "synthetic",
                     seam(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected void freeSwapAndCache(int slot) {}
                     })),
             bug(
-                    "free-ignores-other-mappers",
+                    "madv-free-ignores-other-mappers",
                     "tiny-free",
                     "OnlyLazyFreeIsDiscardable",
                     "derived from madvise_free_pte_range; reproduces on Linux 6.1 and 6.12",

@@ -58,7 +58,7 @@ final class MigrateBugs {
             bug(
                     "remap-forgets-write-protect",
                     "tiny-remap",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -69,7 +69,7 @@ final class MigrateBugs {
             bug(
                     "fork-keeps-migration-write",
                     "tiny-remap",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Fork.class, k -> new Fork(k) {
                         @Override
@@ -80,7 +80,7 @@ final class MigrateBugs {
             bug(
                     "reuse-ignores-isolation",
                     "tiny-remap",
-                    "WritableMeansSole",
+                    "WritablePageHasOneOwner",
                     "synthetic",
                     seam(Cow.class, k -> new Cow(k) {
                         @Override
@@ -101,7 +101,7 @@ final class MigrateBugs {
             bug(
                     "finish-forgets-migration-entries",
                     "tiny-migrate",
-                    "MigrationEntryNamesLockedPage",
+                    "MigrationEntryPageIsLocked",
                     "synthetic",
                     seam(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -145,7 +145,7 @@ final class MigrateBugs {
             bug(
                     "migrate-unmap-forgets-put",
                     "tiny-migrate",
-                    "ReferencesEqualCount",
+                    "RefcountMatchesReferences",
                     "synthetic",
                     seam(Migrate.class, k -> new Migrate(k) {
                         @Override

@@ -27,9 +27,9 @@ final class MremapBugs {
                         }
                     })),
             bug(
-                    "mremap-keeps-old-entry",
+                    "mremap-keeps-old-pte",
                     "tiny-mremap",
-                    "MappingsEqualCount",
+                    "MapcountMatchesMappings",
                     "synthetic",
                     seam(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -61,7 +61,7 @@ final class MremapBugs {
                 }
             })),
             bug(
-                    "mremap-failure-leaves-halves",
+                    "mremap-failure-keeps-both-vmas",
                     "tiny-mremap",
                     AGREEMENT,
                     "synthetic",

@@ -33,7 +33,7 @@ final class PinBugs {
             bug(
                     "fork-keeps-exclusive",
                     "tiny-fork",
-                    "ExclusiveMeansSole",
+                    "ExclusivePageHasOneOwner",
                     "synthetic",
                     seam(Fork.class, k -> new Fork(k) {
                         @Override
@@ -42,7 +42,7 @@ final class PinBugs {
             bug(
                     "fork-keeps-exclusive-swap-entry",
                     "tiny-fork",
-                    "ExclusiveMeansSole",
+                    "ExclusivePageHasOneOwner",
                     "synthetic",
                     seam(Fork.class, k -> new Fork(k) {
                         @Override
@@ -70,9 +70,9 @@ final class PinBugs {
                         }
                     })),
             bug(
-                    "failed-share-keeps-count",
+                    "failed-unmap-leaks-swap-count",
                     "tiny-pin",
-                    "UsersEqualCount",
+                    "SwapCountMatchesEntries",
                     "synthetic",
                     seam(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -81,7 +81,7 @@ final class PinBugs {
             bug(
                     "swap-in-claims-shared-page",
                     "tiny-fork",
-                    "ExclusiveMeansSole",
+                    "ExclusivePageHasOneOwner",
                     "synthetic",
                     seam(SwapIn.class, k -> new SwapIn(k) {
                         @Override
@@ -103,7 +103,7 @@ final class PinBugs {
             bug(
                     "remap-claims-shared-page",
                     "tiny-remap",
-                    "ExclusiveMeansSole",
+                    "ExclusivePageHasOneOwner",
                     "synthetic",
                     seam(Migrate.class, k -> new Migrate(k) {
                         @Override

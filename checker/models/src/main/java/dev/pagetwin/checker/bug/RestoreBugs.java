@@ -27,8 +27,8 @@ final class RestoreBugs {
                         protected void restore(long pte, int slot, int pfn) {}
                     })),
             bug(
-                    "unuse-restores-open-only",
-                    "tiny-unuse-closed",
+                    "unuse-restore-skips-prot-none",
+                    "tiny-unuse-prot-none",
                     "NoLostTags",
                     "derived from unuse_pte; reproduces on Linux 6.1",
                     seam(Unuse.class, k -> new Unuse(k) {
@@ -65,7 +65,7 @@ final class RestoreBugs {
                         }
                     })),
             bug(
-                    "restore-waits-for-entry",
+                    "restore-deferred-to-set-pte",
                     "tiny-swap-in-free",
                     "ProgramReadsItsTags",
                     "introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX,
@@ -83,7 +83,7 @@ final class RestoreBugs {
                             }
                         }
                     })),
-            bug("restore-consumes-record", "tiny-sync", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
+            bug("restore-erases-saved-tags", "tiny-sync", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
                 @Override
                 protected void restore(int slot, int pfn, byte[] record) {
                     super.restore(slot, pfn, record);
@@ -107,7 +107,7 @@ final class RestoreBugs {
             bug(
                     "restore-leaves-tags-locked",
                     "tiny-sync",
-                    "TagsLockedByOne",
+                    "TagLockHasOneHolder",
                     "derived from v3 to v7 of " + Subjects.COMPRESSION,
                     hooks(() -> new MteSwapTags() {
                         @Override
@@ -123,9 +123,9 @@ final class RestoreBugs {
                         }
                     })),
             bug(
-                    "swap-in-map-forgets-entry-check",
+                    "swap-in-map-forgets-pte-same",
                     "tiny-unuse",
-                    "UsersEqualCount",
+                    "SwapCountMatchesEntries",
                     "synthetic",
                     seam(SwapIn.class, k -> new SwapIn(k) {
                         @Override

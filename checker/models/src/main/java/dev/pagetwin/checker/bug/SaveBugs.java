@@ -48,7 +48,7 @@ final class SaveBugs {
                         }
                     })),
             bug(
-                    "failed-save-leaks-record",
+                    "failed-save-leaks-tags",
                     "tiny-pair",
                     "NoLeakedTagStorage",
                     "synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP,
@@ -62,7 +62,7 @@ final class SaveBugs {
                         }
                     })),
             bug(
-                    "save-keeps-old-record",
+                    "save-keeps-old-tags",
                     "tiny-sync",
                     "NoLostTags",
                     "synthetic, from the review of " + Subjects.MTE_SWAP,
@@ -73,7 +73,7 @@ final class SaveBugs {
                         }
                     })),
             bug(
-                    "save-fails-on-old-record",
+                    "save-fails-on-old-tags",
                     "tiny-sync",
                     AGREEMENT,
                     "synthetic, from the review of " + Subjects.MTE_SWAP,

@@ -102,7 +102,7 @@ final class ShmemBugs {
             bug(
                     "writepage-keeps-reference",
                     "tiny-shmem",
-                    "ReferencesEqualCount",
+                    "RefcountMatchesReferences",
                     "synthetic",
                     seam(Pageout.class, k -> new Pageout(k) {
                         @Override
@@ -111,7 +111,7 @@ final class ShmemBugs {
             bug(
                     "writepage-takes-used-slot",
                     "tiny-shmem-mremap",
-                    "FileIsSoleUser",
+                    "ShmemSlotHasOneUser",
                     "synthetic",
                     seam(Pageout.class, k -> new Pageout(k) {
                         @Override
@@ -120,17 +120,12 @@ final class ShmemBugs {
                             return no == Rejection.SLOT_IN_USE ? null : no;
                         }
                     })),
-            bug(
-                    "shmem-fork-copies-entries",
-                    "tiny-shmem-two",
-                    AGREEMENT,
-                    "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
-                        @Override
-                        protected boolean needsCopy(int mm, int va) {
-                            return true;
-                        }
-                    })),
+            bug("shmem-fork-copies-ptes", "tiny-shmem-two", AGREEMENT, "synthetic", seam(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int mm, int va) {
+                    return true;
+                }
+            })),
             bug(
                     "migrate-forgets-file",
                     "tiny-shmem-migrate",

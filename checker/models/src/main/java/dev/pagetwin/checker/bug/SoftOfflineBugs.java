@@ -14,7 +14,7 @@ final class SoftOfflineBugs {
 
     static final List<SeededBug> ALL = List.of(
             bug(
-                    "offline-gives-frame-back",
+                    "offline-frees-page",
                     "tiny-offline",
                     AGREEMENT,
                     "synthetic",
@@ -25,7 +25,7 @@ final class SoftOfflineBugs {
             bug(
                     "offline-forgets-migration-entries",
                     "tiny-offline",
-                    "MigrationEntryNamesLockedPage",
+                    "MigrationEntryPageIsLocked",
                     "synthetic",
                     seam(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override

@@ -31,7 +31,7 @@ final class StorageBugs {
             storage(
                     "tagstorage-free-if-tagged",
                     "tiny-storage",
-                    "StorageUsersEqualCount",
+                    "TagBlockCountMatchesUsers",
                     "RFC v2 of " + Subjects.TAG_STORAGE,
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -40,9 +40,9 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-refusal-is-success",
+                    "tagstorage-failure-is-success",
                     "tiny-storage",
-                    "TagsAndDataAreApart",
+                    "TagBlockHoldsTagsOrData",
                     "derived from RFC v2 of " + Subjects.TAG_STORAGE,
                     seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -75,7 +75,7 @@ final class StorageBugs {
                         protected void giveUp(@PfnNo int pfn, int why) {}
                     })),
             storage(
-                    "tagstorage-replays-for-ever",
+                    "tagstorage-retries-forever",
                     "tiny-storage-protect",
                     AGREEMENT,
                     "review of RFC v2 of " + Subjects.TAG_STORAGE,
@@ -108,7 +108,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-maps-without",
+                    "tagstorage-maps-unreserved",
                     "tiny-storage-protect",
                     AGREEMENT,
                     "synthetic",
@@ -119,7 +119,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-entry-does-not-wait",
+                    "tagstorage-pte-not-prot-none",
                     "tiny-storage-ptrace",
                     "AccessibleTagsHaveStorage",
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
@@ -130,7 +130,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-waiting-loses-attribute",
+                    "tagstorage-prot-none-loses-attribute",
                     "tiny-storage-ptrace",
                     "PteWithoutStorageIsProtNone",
                     "synthetic",
@@ -169,7 +169,7 @@ final class StorageBugs {
             storage(
                     "tagstorage-two-claims",
                     "tiny-storage-two",
-                    "OneFaultClaims",
+                    "TagReservationsAreSerialised",
                     "synthetic",
                     seam(Storage.class, k -> new Storage(k) {
                         @Override
@@ -178,7 +178,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-poke-without",
+                    "tagstorage-poke-unreserved",
                     "tiny-storage-ptrace",
                     AGREEMENT,
                     "RFC v2 of " + Subjects.TAG_STORAGE,
@@ -189,7 +189,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-peek-without",
+                    "tagstorage-peek-unreserved",
                     "tiny-storage-ptrace",
                     AGREEMENT,
                     "RFC v2 of " + Subjects.TAG_STORAGE,
@@ -233,7 +233,7 @@ final class StorageBugs {
                         }
                     })),
             storage(
-                    "tagstorage-pins-for-long",
+                    "tagstorage-longterm-pin",
                     "tiny-storage-pinned",
                     AGREEMENT,
                     "synthetic",
@@ -262,7 +262,7 @@ final class StorageBugs {
                         protected void invalidateTags(@PfnNo int pfn) {}
                     })),
             storage(
-                    "tagstorage-waiting-entry-stays-folded",
+                    "tagstorage-prot-none-keeps-cont",
                     "tiny-storage-contpte",
                     "ContpteBlockIsWhole",
                     "synthetic",

@@ -6,8 +6,8 @@ import static dev.pagetwin.checker.bug.Rows.hooks;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
-import dev.pagetwin.impl.arch.mte.store.CompressedRecords;
-import dev.pagetwin.impl.arch.mte.store.SlabRecords;
+import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
+import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.arch.mte.store.TagRuns;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +22,7 @@ final class StoreBugs {
                     "medium",
                     "NoLostTags",
                     "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags(n -> new CompressedRecords(n, new ThreeAtMost(n))) {})),
+                    hooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new ThreeAtMost(n))) {})),
             bug(
                     "compressed-loses-longest-run",
                     "tiny-runs",
@@ -44,7 +44,7 @@ final class StoreBugs {
                         protected void stage(int slot) {}
                     })),
             bug(
-                    "slab-keeps-freed-piece",
+                    "slab-keeps-freed-object",
                     "tiny-sync",
                     "NoLeakedTagStorage",
                     "synthetic, from the review of " + Subjects.MTE_SWAP,
@@ -67,7 +67,7 @@ final class StoreBugs {
         }
     }
 
-    private static final class Unforgetful extends SlabRecords {
+    private static final class Unforgetful extends SlabTagStore {
         Unforgetful(int tagBytes) {
             super(tagBytes);
         }

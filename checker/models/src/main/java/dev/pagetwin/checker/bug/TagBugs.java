@@ -39,7 +39,7 @@ final class TagBugs {
                 }
             })),
             bug(
-                    "first-tags-never-cleared",
+                    "tag-init-does-not-zero",
                     "tiny-reuse",
                     "FlagAfterTags",
                     "synthetic, based on commit c4c597f1b367",
@@ -61,7 +61,7 @@ final class TagBugs {
             bug(
                     "tag-lock-ignored",
                     "tiny-protect",
-                    "TagsLockedByOne",
+                    "TagLockHasOneHolder",
                     "fixed in Linux 6.2 by commit d77e59a8fccd",
                     hooks(Wipe::new).with(Mapping.class, k -> new Mapping(k) {
                         @Override
@@ -110,7 +110,7 @@ final class TagBugs {
                     }
                 }
             })),
-            bug("free-keeps-flag", "tiny-reuse", "FreePageIsBlank", "synthetic", hooks(() -> new MteSwapTags() {
+            bug("free-keeps-flag", "tiny-reuse", "FreePageHasNoState", "synthetic", hooks(() -> new MteSwapTags() {
                 @Override
                 public void freePagesPrepare(int pfn) {}
             })),

@@ -12,7 +12,7 @@ final class WillneedBugs {
     private WillneedBugs() {}
 
     static final List<SeededBug> ALL = List.of(bug(
-            "willneed-frees-record",
+            "willneed-frees-saved-tags",
             "tiny-willneed",
             "NoLostTags",
             "synthetic",

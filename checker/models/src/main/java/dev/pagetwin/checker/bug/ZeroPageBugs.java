@@ -45,7 +45,7 @@ final class ZeroPageBugs {
                         }
                     })),
             bug(
-                    "mprotect-passes-over-zero-page",
+                    "mprotect-skips-zero-page",
                     "tiny-zero",
                     AGREEMENT,
                     "synthetic",

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.twin.Turns;
+import dev.pagetwin.checker.twin.HangDetector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -17,8 +17,8 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Instruments a design's classes for {@linkplain Turns#count hang detection}. Delegates other classes to pagetwin's
- * loader.
+ * Instruments a design's classes for {@linkplain HangDetector#count hang detection}. Delegates other classes to
+ * pagetwin's loader.
  */
 final class DesignLoader extends URLClassLoader {
     private static final String OWN = "dev.pagetwin.";
@@ -85,7 +85,7 @@ final class DesignLoader extends URLClassLoader {
 
                 private void count() {
                     super.visitMethodInsn(
-                            Opcodes.INVOKESTATIC, Type.getInternalName(Turns.class), "count", "()V", false);
+                            Opcodes.INVOKESTATIC, Type.getInternalName(HangDetector.class), "count", "()V", false);
                 }
 
                 @Override
@@ -99,7 +99,7 @@ final class DesignLoader extends URLClassLoader {
                     if (LOCKS.matcher(owner + "." + name + type).matches()) {
                         super.visitMethodInsn(
                                 Opcodes.INVOKESTATIC,
-                                Type.getInternalName(Turns.class),
+                                Type.getInternalName(HangDetector.class),
                                 "lock",
                                 "(Ljava/lang/Object;)V",
                                 false);

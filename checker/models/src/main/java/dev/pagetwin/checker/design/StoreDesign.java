@@ -8,8 +8,8 @@ import dev.pagetwin.impl.arch.mte.MteCompressed;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
-import dev.pagetwin.impl.arch.mte.store.CompressedRecords;
-import dev.pagetwin.impl.arch.mte.store.SlabRecords;
+import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
+import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
@@ -25,13 +25,13 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
     /** Keeps saved tags in a dedicated slab cache. */
     public static final Design SLAB = new StoreDesign("mte-slab", true, profile -> switch (profile.save()) {
         case WRITEBACK -> new MteSlab();
-        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabRecords::new);
+        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), SlabTagStore::new);
     });
 
     /** Compresses saved tags. */
     public static final Design COMPRESSED = new StoreDesign("mte-compressed", true, profile -> switch (profile.save()) {
         case WRITEBACK -> new MteCompressed();
-        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), CompressedRecords::new);
+        case UNMAP -> new MteSaveAtUnmap(profile.scrub(), CompressedTagStore::new);
     });
 
     /** Keeps one page's saved tags in memory and spills the rest to a file. */

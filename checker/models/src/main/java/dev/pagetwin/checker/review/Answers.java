@@ -90,7 +90,7 @@ public final class Answers {
 
     /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
     private Answer hunted(SeededBug hole) {
-        Hunt.Catch caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
+        Hunt.Detected caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
         return new Answer(hole.design(), preset(hole.preset()), caught.steps(), false, caught.counterexample());
     }
 

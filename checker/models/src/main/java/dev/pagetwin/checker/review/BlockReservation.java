@@ -27,11 +27,11 @@ public final class BlockReservation {
     /**
      * The formulas: from v2, from the reply in review, from the next version, and from the reference implementation.
      */
-    public static final List<Way> WAYS = List.of(
-            new Way("v2", RfcBlockRange.V2::new),
-            new Way("reply", RfcBlockRange.Reply::new),
-            new Way("v3", RfcBlockRange.V3::new),
-            new Way("ours", BlockRange::new));
+    public static final List<Formula> FORMULAS = List.of(
+            new Formula("v2", RfcBlockRange.V2::new),
+            new Formula("reply", RfcBlockRange.Reply::new),
+            new Formula("v3", RfcBlockRange.V3::new),
+            new Formula("ours", BlockRange::new));
 
     private static final List<Integer> SIZES = List.of(1, 2, 3, 4, 8, 16, 32);
     private static final List<Integer> SIZES_OFF_START = List.of(1, 2, 3);
@@ -41,7 +41,7 @@ public final class BlockReservation {
     private BlockReservation() {}
 
     /** A named formula for the range of tag blocks to reserve. */
-    public record Way(String name, Function<TagRegion, BlockRange> maker) {
+    public record Formula(String name, Function<TagRegion, BlockRange> maker) {
         /** Applies the formula to a tag storage region. */
         public BlockRange in(Region region) {
             return maker.apply(new TagRegion(
@@ -104,12 +104,12 @@ public final class BlockReservation {
         }
 
         /** The reservation that a formula makes for this allocation. */
-        public Reserved reserved(Way way) {
+        public Reserved reserved(Formula way) {
             return way.reserved(region(), first, pages());
         }
 
         /** How many pages are reserved beyond the region's end. */
-        public int beyond(Way way) {
+        public int beyond(Formula way) {
             Region region = region();
             BlockRange range = way.in(region);
             int end = range.start(range.first(first) + range.count(first, pages()));
@@ -183,7 +183,7 @@ public final class BlockReservation {
                 int at = first;
                 Answer answer = new Answer(
                         Blocks.of(region, first, pages).count(),
-                        WAYS.stream()
+                        FORMULAS.stream()
                                 .map(way -> way.reserved(region, at, pages))
                                 .toList());
                 answers.computeIfAbsent(answer, fresh -> new TreeSet<>()).add(off / Region.RATIO);

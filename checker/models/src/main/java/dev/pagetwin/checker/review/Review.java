@@ -36,8 +36,8 @@ public record Review(
                             AdiDesign.POSTED,
                             "tiny-adi",
                             Compare.STATE,
-                            "UsersEqualCount"),
-                    concern("The save succeeds, the page is pinned: is it undone?", "adi-share-check-leaks-record"),
+                            "SwapCountMatchesEntries"),
+                    concern("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
                     withheld(
                             "swapoff maps the page (unuse_pte): are the tags back?",
                             "adi-swapoff",
@@ -52,8 +52,8 @@ public record Review(
                             "tiny-adi-mremap",
                             Compare.STATE,
                             "FlagAfterTags"),
-                    concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-record"),
-                    concern("The swap entry is zapped: are saved tags freed?", "adi-zap-forgets-record"),
+                    concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
+                    concern("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
                     withheld(
                             "mremap moves the swap entry: do its tags follow?",
                             "adi-mremap",
@@ -82,7 +82,7 @@ public record Review(
                             "tiny-adi-shmem",
                             Compare.STATE,
                             "NoLostTags"),
-                    concern("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-records"),
+                    concern("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
                     Concern.posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
                     Concern.posted(
                             "A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
@@ -173,7 +173,7 @@ public record Review(
                             "COW replaces a page in a block: is it unfolded?",
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-fork"),
-                    concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-folded"),
+                    concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
                     withheld(
                             "Is every device fault resolved?",
                             "contpte-v2-device",

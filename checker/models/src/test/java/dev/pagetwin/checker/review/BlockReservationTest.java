@@ -4,8 +4,8 @@ import static dev.pagetwin.checker.review.Regions.region;
 import static dev.pagetwin.checker.review.Regions.up;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.review.BlockReservation.Formula;
 import dev.pagetwin.checker.review.BlockReservation.Reserved;
-import dev.pagetwin.checker.review.BlockReservation.Way;
 import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.impl.arch.tagstorage.RfcBlockRange;
@@ -25,9 +25,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BlockReservationTest {
     private static final int ORDERS = 11;
     private static final int SIZES = 33;
-    private static final Way V2 = BlockReservation.WAYS.get(0);
-    private static final Way REPLY = BlockReservation.WAYS.get(1);
-    private static final Way V3 = BlockReservation.WAYS.get(2);
+    private static final Formula V2 = BlockReservation.FORMULAS.get(0);
+    private static final Formula REPLY = BlockReservation.FORMULAS.get(1);
+    private static final Formula V3 = BlockReservation.FORMULAS.get(2);
 
     // ---- what was posted, where the region begins a tag page
 
@@ -139,7 +139,7 @@ class BlockReservationTest {
     }
 
     /** The orders at which too few blocks are reserved somewhere. */
-    private static List<Integer> orders(Way way, int block) {
+    private static List<Integer> orders(Formula way, int block) {
         List<Integer> orders = new ArrayList<>();
         for (int order = 0; order < ORDERS; order++) {
             int now = order;
@@ -156,7 +156,7 @@ class BlockReservationTest {
     @ParameterizedTest
     @CsvSource({"16, 4, 0", "16, 5, 1", "16, 10, 1", "8, 3, 0", "8, 4, 0.5", "8, 5, 1", "8, 10, 1", "0, 10, 0"})
     void inARegionThatStartsElsewhereAllThatWasPostedReservesTooFewOfOnePage(int start, int order, double share) {
-        for (Way way : List.of(V2, REPLY, V3)) {
+        for (Formula way : List.of(V2, REPLY, V3)) {
             List<Integer> firsts = aligned(start, 1, 1 << order);
             IntPredicate few = first -> reserved(way, start, 1, order, first).missing() > 0;
             long wrong = firsts.stream().filter(few::test).count();
@@ -204,13 +204,13 @@ class BlockReservationTest {
     })
     void inScaledBoundsEachHoleIsThereToo(
             String name, int start, int block, int order, int first, int reserved, int missing, int surplus) {
-        Way way = BlockReservation.WAYS.stream()
+        Formula way = BlockReservation.FORMULAS.stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow();
         Region region = new Region(start, 48, start + 48, 12, block, 4);
         assertThat(way.reserved(region, first, 1 << order)).isEqualTo(new Reserved(reserved, missing, surplus));
-        assertThat(BlockReservation.WAYS
+        assertThat(BlockReservation.FORMULAS
                         .get(3)
                         .reserved(region, first, 1 << order)
                         .right())
@@ -219,7 +219,7 @@ class BlockReservationTest {
 
     // ---- words
 
-    private static Reserved reserved(Way way, int start, int block, int order, int first) {
+    private static Reserved reserved(Formula way, int start, int block, int order, int first) {
         return way.reserved(region(start, first + (1 << order) - start, block), first, 1 << order);
     }
 

@@ -4,7 +4,7 @@ import static dev.pagetwin.checker.review.Regions.region;
 import static dev.pagetwin.checker.review.Regions.up;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.review.BlockReservation.Way;
+import dev.pagetwin.checker.review.BlockReservation.Formula;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.spec.tagstorage.Blocks;
 import dev.pagetwin.spec.tagstorage.Region;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BlocksOfRangesTest {
     private static final int ORDERS = 11;
     private static final int SIZES = 33;
-    private static final Way OURS = BlockReservation.WAYS.get(3);
+    private static final Formula OURS = BlockReservation.FORMULAS.get(3);
 
     @Test
     void anyRangeAtAnyOffsetHasTheBlocksAndUsersOfTheSets() {

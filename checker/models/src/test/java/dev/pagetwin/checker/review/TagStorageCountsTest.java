@@ -3,7 +3,7 @@ package dev.pagetwin.checker.review;
 import static dev.pagetwin.checker.review.Regions.up;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.review.BlockReservation.Way;
+import dev.pagetwin.checker.review.BlockReservation.Formula;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.spec.tagstorage.Blocks;
 import dev.pagetwin.spec.tagstorage.Region;
@@ -21,10 +21,10 @@ class TagStorageCountsTest {
     private static final int ORDERS = 11;
     private static final List<Integer> SIZES = List.of(1, 2, 3, 4, 5, 8, 12, 16, 32);
     private static final List<Integer> POWERS = List.of(1, 2, 4, 8, 16, 32);
-    private static final Way V2 = BlockReservation.WAYS.get(0);
-    private static final Way REPLY = BlockReservation.WAYS.get(1);
-    private static final Way V3 = BlockReservation.WAYS.get(2);
-    private static final Way OURS = BlockReservation.WAYS.get(3);
+    private static final Formula V2 = BlockReservation.FORMULAS.get(0);
+    private static final Formula REPLY = BlockReservation.FORMULAS.get(1);
+    private static final Formula V3 = BlockReservation.FORMULAS.get(2);
+    private static final Formula OURS = BlockReservation.FORMULAS.get(3);
 
     /** Counters as what was posted keeps them, and beside them the sets of users that should be counted. */
     private static final class Storage {
@@ -98,7 +98,7 @@ class TagStorageCountsTest {
         static final Came BALANCED = new Came(0, 0, 0);
     }
 
-    private static Storage reserved(Way way, int start, int block, int order, int first) {
+    private static Storage reserved(Formula way, int start, int block, int order, int first) {
         int pages = up(Math.max(first + 2 * (1 << order), Region.RATIO * block * 40), Region.RATIO * block);
         Region region = new Region(start, pages, start + pages, pages / Region.RATIO, block, Region.RATIO);
         Storage storage = new Storage(region, way.in(region));
@@ -106,13 +106,13 @@ class TagStorageCountsTest {
         return storage;
     }
 
-    private static Came freedWhole(Way way, int start, int block, int order, int first) {
+    private static Came freedWhole(Formula way, int start, int block, int order, int first) {
         Storage storage = reserved(way, start, block, order, first);
         storage.free(first, 1 << order);
         return storage.came();
     }
 
-    private static Came freedPageByPage(Way way, int start, int block, int order, int first) {
+    private static Came freedPageByPage(Formula way, int start, int block, int order, int first) {
         Storage storage = reserved(way, start, block, order, first);
         split(storage, order, first);
         return storage.came();
@@ -125,7 +125,7 @@ class TagStorageCountsTest {
     }
 
     /** With a page beside the folio that has its tags in the folio's last block, too. */
-    private static Came freedBesideANeighbour(Way way, int block, int order, int first) {
+    private static Came freedBesideANeighbour(Formula way, int block, int order, int first) {
         Storage storage = reserved(way, 0, block, order, first);
         storage.reserve(first + (1 << order), 1);
         split(storage, order, first);
@@ -165,7 +165,7 @@ class TagStorageCountsTest {
     @Test
     void whatWasPostedIsBalancedIfFreedWholeEvenWhereItsBlocksAreWrong() {
         everywhere(SIZES, (block, order, first) -> {
-            for (Way way : List.of(V2, REPLY, V3)) {
+            for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedWhole(way, 0, block, order, first)).isEqualTo(Came.BALANCED);
             }
         });
@@ -174,7 +174,7 @@ class TagStorageCountsTest {
     @Test
     void whatWasPostedIsBalancedInBlocksOfOnePage() {
         everywhere(List.of(1), (block, order, first) -> {
-            for (Way way : List.of(V2, REPLY, V3)) {
+            for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedPageByPage(way, 0, block, order, first)).isEqualTo(Came.BALANCED);
             }
         });
@@ -182,7 +182,7 @@ class TagStorageCountsTest {
 
     @Test
     void notEvenInBlocksOfOnePageIsItBalancedWhereTheRegionStartsElsewhere() {
-        for (Way way : List.of(V2, REPLY, V3)) {
+        for (Formula way : List.of(V2, REPLY, V3)) {
             assertThat(freedPageByPage(way, 16, 1, 5, 32)).isEqualTo(new Came(1, 16, 0));
         }
     }
@@ -245,7 +245,7 @@ class TagStorageCountsTest {
 
     @Test
     void v3AndTheReplyLeakAndReleaseANeighboursBlockWhereAFolioStraddlesTwo() {
-        for (Way way : List.of(REPLY, V3)) {
+        for (Formula way : List.of(REPLY, V3)) {
             assertThat(freedPageByPage(way, 0, 3, 6, 64)).isEqualTo(new Came(1, 32, 0));
             assertThat(freedBesideANeighbour(way, 3, 6, 64))
                     .as("released with its first page, under the neighbour")
@@ -256,7 +256,7 @@ class TagStorageCountsTest {
     @Test
     void nobodyReleasesANeighboursBlockInBlocksOfAPowerOfTwo() {
         everywhere(POWERS, (block, order, first) -> {
-            for (Way way : List.of(V2, REPLY, V3)) {
+            for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedBesideANeighbour(way, block, order, first).early())
                         .isZero();
             }
@@ -265,7 +265,7 @@ class TagStorageCountsTest {
 
     @Test
     void oneUserForEachReservationReleasesABlockWithTheFirstPageThatIsFreed() {
-        Way each = new Way("pre-rfc", region -> new BlockRange(region) {
+        Formula each = new Formula("pre-rfc", region -> new BlockRange(region) {
             @Override
             public int users(int pfn, int pages, int block) {
                 return Math.min(super.users(pfn, pages, block), 1);

@@ -36,7 +36,7 @@ class HarmSearchTest {
 
     /** A premature VMA or a stale PTE in these bugs has no user-visible effect, however long the run. */
     @ParameterizedTest
-    @ValueSource(strings = {"allocation-ignores-priority", "gather-forgets-young", "reference-clears-one"})
+    @ValueSource(strings = {"allocation-ignores-priority", "ptep-get-forgets-young", "reference-clears-one"})
     void aDifferenceThatNobodyCanFeelDoesNoHarm(String id) throws IOException, CexException {
         assertThat(told(id, 20_000).end()).isNull();
     }

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.search.Generator;
 import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -89,7 +89,7 @@ class IncrementalComparisonTest {
     }
 
     private static void countsAlike(Preset preset) {
-        HolderCounts counted = new HolderCounts(preset.bounds());
+        ReferenceCounts counted = new ReferenceCounts(preset.bounds());
         Generator generator = GENERATORS.computeIfAbsent(preset.name(), name -> new Generator(preset));
         for (int seed = 0; seed < 4; seed++) {
             Machine m = Machine.boot(preset.bounds());
@@ -97,7 +97,7 @@ class IncrementalComparisonTest {
             for (int i = 0; i < walk.length(); i++) {
                 m = walk.next(m).apply(m).machine();
                 counted.count(m);
-                assertThat(counted.ledger()).isEqualTo(Ledger.of(m));
+                assertThat(counted.ledger()).isEqualTo(Accounting.of(m));
             }
         }
     }
@@ -112,7 +112,7 @@ class IncrementalComparisonTest {
                     Window window = Window.whole(preset.bounds());
                     Kernel kernel = bug.design().boot(preset.bounds());
                     Abstraction abstraction = new Abstraction(kernel.view(), window);
-                    HolderCounts counted = new HolderCounts(preset.bounds());
+                    ReferenceCounts counted = new ReferenceCounts(preset.bounds());
                     Generator.Walk walk = generator.walk(bug.id().hashCode());
                     Deque<Machine> last = new ArrayDeque<>(List.of(Machine.boot(preset.bounds())));
                     for (int i = 0; i < Math.min(walk.length(), STEPS / 4); i++) {
@@ -127,7 +127,7 @@ class IncrementalComparisonTest {
                             counted.count(m);
                             if (abstraction.agreesPlainly(m, counted)) {
                                 assertThat(abstraction.machine(m)).isEqualTo(m);
-                                assertThat(abstraction.ledger(m)).isEqualTo(Ledger.of(m));
+                                assertThat(abstraction.ledger(m)).isEqualTo(Accounting.of(m));
                             }
                         }
                         if (last.size() > 8) {

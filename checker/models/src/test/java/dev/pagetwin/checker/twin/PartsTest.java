@@ -7,8 +7,8 @@ import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Ledger;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Fault;
@@ -74,7 +74,7 @@ class PartsTest {
     void everyFieldOfTheStateBelongsToAPart() {
         Set<String> paths = new TreeSet<>();
         paths("", Machine.class, paths);
-        paths("", Ledger.class, paths);
+        paths("", Accounting.class, paths);
         paths.removeIf(path -> path.equals("bounds") || path.startsWith("bounds /"));
         assertThat(paths)
                 .contains(
@@ -82,10 +82,10 @@ class PartsTest {
                         "slot 0 / content / tags",
                         "user count of block 0",
                         "leaked tag storage");
-        Set<String> parts = paths.stream().map(Parts::of).collect(Collectors.toCollection(TreeSet::new));
-        Set<String> ofTheState = Parts.ALL.stream()
+        Set<String> parts = paths.stream().map(OracleChecks::of).collect(Collectors.toCollection(TreeSet::new));
+        Set<String> ofTheState = OracleChecks.ALL.stream()
                 .filter(part -> !part.isProperty())
-                .map(Part::name)
+                .map(OracleCheck::name)
                 .collect(Collectors.toCollection(TreeSet::new));
         ofTheState.removeAll(Set.of("results", "between-steps", "rejections", "outside", "representation", "crash"));
         assertThat(parts).isEqualTo(ofTheState);
@@ -93,14 +93,15 @@ class PartsTest {
 
     @Test
     void noTwoPartsHaveOneName() {
-        assertThat(Parts.ALL.stream().map(Part::name)).doesNotHaveDuplicates();
-        assertThat(Parts.ALL).allMatch(part -> part.equals(Parts.named(part.name())));
-        assertThat(Parts.meant("comparisons")).hasSizeLessThan(Parts.ALL.size());
-        List<String> all = new ArrayList<>(Parts.meant("comparisons"));
-        all.addAll(Parts.meant("properties"));
+        assertThat(OracleChecks.ALL.stream().map(OracleCheck::name)).doesNotHaveDuplicates();
+        assertThat(OracleChecks.ALL).allMatch(part -> part.equals(OracleChecks.named(part.name())));
+        assertThat(OracleChecks.meant("comparisons")).hasSizeLessThan(OracleChecks.ALL.size());
+        List<String> all = new ArrayList<>(OracleChecks.meant("comparisons"));
+        all.addAll(OracleChecks.meant("properties"));
         assertThat(all)
-                .containsExactlyElementsOf(Parts.ALL.stream().map(Part::name).toList());
-        assertThat(Parts.meant("nothing of the kind")).isEmpty();
+                .containsExactlyElementsOf(
+                        OracleChecks.ALL.stream().map(OracleCheck::name).toList());
+        assertThat(OracleChecks.meant("nothing of the kind")).isEmpty();
         assertThatIllegalArgumentException().isThrownBy(() -> Ablation.of(List.of("nothing of the kind")));
     }
 
@@ -108,7 +109,7 @@ class PartsTest {
     void whatAKernelDoesUnaskedIsFoundBeforeTheNextStep() {
         Divergence found = Objects.requireNonNull(restless(Ablation.NOTHING));
         assertThat(found.differences()).extracting(Difference::path).contains("between steps / page p0 / tags");
-        assertThat(Parts.speaking(found)).contains("page-tags");
+        assertThat(OracleChecks.speaking(found)).contains("page-tags");
         Divergence after = Objects.requireNonNull(restless(Ablation.of(List.of("between-steps"))));
         assertThat(after.differences())
                 .extracting(Difference::path)
@@ -145,10 +146,10 @@ class PartsTest {
         Design design = Designs.ofClass(Thrower.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(Ablation.NOTHING, design));
         assertThat(found.failure()).isEqualTo(FailureClass.CRASH);
-        assertThat(Parts.speaking(found)).containsExactly("crash");
+        assertThat(OracleChecks.speaking(found)).containsExactly("crash");
         Divergence rest = Objects.requireNonNull(run(Ablation.of(List.of("crash")), design));
         assertThat(rest.step()).isEqualTo(found.step());
-        assertThat(Parts.speaking(rest)).contains("ptes", "mappings").doesNotContain("results");
+        assertThat(OracleChecks.speaking(rest)).contains("ptes", "mappings").doesNotContain("results");
     }
 
     /** A design with a bad array index. */
@@ -184,12 +185,12 @@ class PartsTest {
     @Test
     void whatIsOffIsPassedOverAndTheRestIsNot() {
         Divergence all = Objects.requireNonNull(restless(Ablation.NOTHING));
-        Set<String> speaking = Parts.speaking(all);
+        Set<String> speaking = OracleChecks.speaking(all);
         assertThat(restless(Ablation.of(speaking))).isNull();
         for (String part : speaking) {
             List<String> rest =
                     speaking.stream().filter(name -> !name.equals(part)).toList();
-            assertThat(Parts.speaking(Objects.requireNonNull(restless(Ablation.of(rest)))))
+            assertThat(OracleChecks.speaking(Objects.requireNonNull(restless(Ablation.of(rest)))))
                     .containsExactly(part);
         }
     }

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.export;
 
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.html.RunPage;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
@@ -25,7 +25,7 @@ public record RunReport(String command, RunResult result) {
     private static final int FAILURES_SHOWN = 3;
 
     /** Every test; if quiet, only new failures. */
-    public List<String> listing(Paint paint, boolean quiet) {
+    public List<String> listing(Colours paint, boolean quiet) {
         List<String> lines = new ArrayList<>();
         result.tests().stream().filter(test -> !quiet || test.isNewFailure()).forEach(test -> add(lines, test, paint));
         if (!quiet) {
@@ -38,7 +38,7 @@ public record RunReport(String command, RunResult result) {
      * What was tested, and the new failures: all that have a counterexample, and the first few others. Without any, the
      * first few inconclusive tests that have more to say than the last line.
      */
-    public List<String> summary(Paint paint) {
+    public List<String> summary(Colours paint) {
         List<String> lines = new ArrayList<>(result.summary());
         int others = 0;
         for (TestResult test : result.tests()) {
@@ -64,7 +64,7 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    private static void add(List<String> lines, TestResult test, Paint paint) {
+    private static void add(List<String> lines, TestResult test, Colours paint) {
         lines.add(Output.oneLine(test.name()) + ":");
         Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(paint.verdict(test.verdict(), line)));
         test.detail().lines().forEach(lines::add);

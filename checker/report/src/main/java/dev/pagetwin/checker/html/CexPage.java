@@ -179,7 +179,7 @@ public final class CexPage {
         }
     }
 
-    private static Map<String, Object> trait(Lane.Trait trait) {
+    private static Map<String, Object> trait(Lane.Attribute trait) {
         String impl = trait.impl();
         return impl == null
                 ? Map.of("split", false, "text", trait.spec())
@@ -190,8 +190,8 @@ public final class CexPage {
 
     /** The state fields that changed or differ at the last step, or all others. */
     private List<Map<String, Object>> parts(boolean changed) {
-        States.Moment now = sheet.states().moments().get(last);
-        States.Moment before = sheet.states().moments().get(Math.max(0, last - 1));
+        States.StepState now = sheet.states().moments().get(last);
+        States.StepState before = sheet.states().moments().get(Math.max(0, last - 1));
         List<Map<String, Object>> rows = new ArrayList<>();
         for (String path : sheet.states().paths()) {
             Map<String, String> other = now.impl();

@@ -20,8 +20,8 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Serialises a {@link CexReportData} as the report's embedded JSON. Strings are indices into {@code texts}; states and enabled
- * operations are delta-encoded. See {@code schema.json}.
+ * Serialises a {@link CexReportData} as the report's embedded JSON. Strings are indices into {@code texts}; states and
+ * enabled operations are delta-encoded. See {@code schema.json}.
  */
 final class CexReportJson {
     /** Incremented on incompatible format changes. */
@@ -105,7 +105,7 @@ final class CexReportJson {
         return Json.array(bySteps, cells -> cells);
     }
 
-    private JsonElement trait(Lane.Trait trait) {
+    private JsonElement trait(Lane.Attribute trait) {
         String impl = trait.impl();
         int spec = text(trait.spec());
         return impl == null ? new JsonPrimitive(spec) : numbers(spec, text(impl));
@@ -117,7 +117,7 @@ final class CexReportJson {
         List<String> paths = sheet.states().paths();
         JsonArray moments = new JsonArray();
         Map<Integer, List<Integer>> before = new LinkedHashMap<>();
-        for (States.Moment moment : sheet.states().moments()) {
+        for (States.StepState moment : sheet.states().moments()) {
             JsonArray changed = new JsonArray();
             for (int i = 0; i < paths.size(); i++) {
                 List<Integer> now = sides(moment, paths.get(i));
@@ -132,7 +132,7 @@ final class CexReportJson {
         return moments;
     }
 
-    private List<Integer> sides(States.Moment moment, String path) {
+    private List<Integer> sides(States.StepState moment, String path) {
         Map<String, String> impl = moment.impl();
         int other = impl == null ? UNREADABLE : place(impl.get(path));
         return List.of(place(moment.spec().get(path)), other);
@@ -146,7 +146,7 @@ final class CexReportJson {
         List<String> paths = sheet.states().paths();
         JsonArray moments = new JsonArray();
         Map<String, String> before = Map.of();
-        for (States.Moment moment : sheet.states().moments()) {
+        for (States.StepState moment : sheet.states().moments()) {
             JsonArray changed = new JsonArray();
             for (int i = 0; i < paths.size(); i++) {
                 String word = moment.words().get(paths.get(i));

@@ -130,7 +130,7 @@ final class History {
         return name + " " + change.traits().stream().map(History::said).collect(Collectors.joining(", "));
     }
 
-    private static String said(Lane.Trait trait) {
+    private static String said(Lane.Attribute trait) {
         String impl = trait.impl();
         return impl == null
                 ? said(trait.spec())

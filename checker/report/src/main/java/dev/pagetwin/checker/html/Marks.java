@@ -2,7 +2,7 @@ package dev.pagetwin.checker.html;
 
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.twin.Divergence;
-import dev.pagetwin.spec.Reach;
+import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
@@ -57,7 +57,7 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
         if (side == null) {
             return Mark.UNKNOWN;
         }
-        Reach reach = new Reach();
+        Checks reach = new Checks();
         invariant.judge(side.machine(), side.ledger(), reach);
         return reach.reached() == 0 ? Mark.SILENT : reach.broken().isEmpty() ? Mark.HOLDS : Mark.BROKEN;
     }

@@ -142,7 +142,7 @@ public final class RunPages {
         for (int i = 0; i < rows.size(); i++) {
             List<Plots.Cell> row = new ArrayList<>();
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                RaceCoverage.Overlap overlap = new RaceCoverage.Overlap(InFlight.ALL.get(i), Ops.KINDS.get(j));
+                RaceCoverage.Race overlap = new RaceCoverage.Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
                 long n = overlaps.taken(i, j);
                 String why = ImpossibleRaces.why(overlap);
                 String style = n > 0 ? "hit" : why == null ? "miss" : "never";

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param whole whether no path was omitted
  * @param moments the states at boot, then after each step
  */
-record States(List<String> paths, boolean whole, List<Moment> moments) {
+record States(List<String> paths, boolean whole, List<StepState> moments) {
     /** Above this many fields, constant ones are omitted. */
     private static final int MANY = 600;
 
@@ -31,14 +31,14 @@ record States(List<String> paths, boolean whole, List<Moment> moments) {
      * @param impl the implementation's values; null if unreadable
      * @param words the implementation's raw PTEs, in hexadecimal
      */
-    record Moment(Map<String, String> spec, @Nullable Map<String, String> impl, Map<String, String> words) {}
+    record StepState(Map<String, String> spec, @Nullable Map<String, String> impl, Map<String, String> words) {}
 
     static States of(RecordedRun film) {
-        List<Moment> moments = new ArrayList<>();
+        List<StepState> moments = new ArrayList<>();
         Set<String> paths = new LinkedHashSet<>();
         for (RecordedRun.Frame frame : film.frames()) {
             RecordedRun.Side other = frame.impl();
-            Moment moment = new Moment(parts(frame.spec()), other == null ? null : parts(other), words(frame));
+            StepState moment = new StepState(parts(frame.spec()), other == null ? null : parts(other), words(frame));
             moments.add(moment);
             paths.addAll(moment.spec().keySet());
             if (moment.impl() != null) {
@@ -51,7 +51,7 @@ record States(List<String> paths, boolean whole, List<Moment> moments) {
         return new States(shown, whole, moments);
     }
 
-    private static boolean isLively(String path, List<Moment> moments) {
+    private static boolean isLively(String path, List<StepState> moments) {
         String boot = moments.get(0).spec().get(path);
         return moments.stream().anyMatch(moment -> {
             Map<String, String> impl = moment.impl();

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.engine.Options;
 import dev.pagetwin.checker.html.CexPage;
 import dev.pagetwin.checker.html.CexReportData;
 import dev.pagetwin.checker.report.CexText;
-import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
@@ -171,7 +171,7 @@ public abstract class LockstepContract {
         } catch (IOException e) {
             return new AssertionError("cannot write to " + reports() + ": " + e.getMessage(), e);
         }
-        String text = String.join(System.lineSeparator(), CexText.lines(cex, film, Paint.PLAIN));
+        String text = String.join(System.lineSeparator(), CexText.lines(cex, film, Colours.PLAIN));
         String places = "written to " + file + " and " + page;
         AssertionError error = new AssertionError(made.name() + " "
                 + cex.divergence().summary() + "; " + places + System.lineSeparator() + System.lineSeparator() + text);

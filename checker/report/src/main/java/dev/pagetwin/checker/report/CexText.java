@@ -21,10 +21,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Formats a counterexample as text, at most {@value Wrap#WIDTH} characters wide. */
 public final class CexText {
     private final Counterexample cex;
-    private final Paint paint;
+    private final Colours paint;
     private final List<String> lines = new ArrayList<>();
 
-    private CexText(Counterexample cex, Paint paint) {
+    private CexText(Counterexample cex, Colours paint) {
         this.cex = cex;
         this.paint = paint;
     }
@@ -34,7 +34,7 @@ public final class CexText {
      *
      * @param film the recorded replay
      */
-    public static List<String> lines(Counterexample cex, RecordedRun film, Paint paint) {
+    public static List<String> lines(Counterexample cex, RecordedRun film, Colours paint) {
         CexText text = new CexText(cex, paint);
         text.story();
         text.header();

@@ -13,16 +13,16 @@ import java.util.Locale;
 /** The text report of a check. */
 public final class CheckText {
     private final CheckReport report;
-    private final Paint paint;
+    private final Colours paint;
     private final List<String> lines = new ArrayList<>();
 
-    private CheckText(CheckReport report, Paint paint) {
+    private CheckText(CheckReport report, Colours paint) {
         this.report = report;
         this.paint = paint;
     }
 
     /** The test scope, its limits and suggested next commands. */
-    public static List<String> summary(CheckReport report, Paint paint) {
+    public static List<String> summary(CheckReport report, Colours paint) {
         CheckText text = new CheckText(report, paint);
         text.compared();
         text.bugs();
@@ -33,7 +33,7 @@ public final class CheckText {
     }
 
     /** The coverage tables; {@code overlaps} adds the table of races. */
-    public static List<String> tables(CheckReport report, boolean overlaps, Paint paint) {
+    public static List<String> tables(CheckReport report, boolean overlaps, Colours paint) {
         CheckText text = new CheckText(report, paint);
         text.presets();
         if (report.divergence() == null) {

@@ -88,7 +88,7 @@ public record ExploreReport(
     }
 
     /** The text report. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         return new ExploreText(this, paint).lines();
     }
 

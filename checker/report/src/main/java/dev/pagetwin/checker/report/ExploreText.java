@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
 /** The text report of an exhaustive search. */
 final class ExploreText {
     private final ExploreReport report;
-    private final Paint paint;
+    private final Colours paint;
 
-    ExploreText(ExploreReport report, Paint paint) {
+    ExploreText(ExploreReport report, Colours paint) {
         this.report = report;
         this.paint = paint;
     }

@@ -30,7 +30,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
      * @param file the status of its counterexample file; empty if none was requested
      * @param nanos the time spent searching and shrinking
      */
-    public record Row(Hunt.Catch caught, String file, long nanos) {}
+    public record Row(Hunt.Detected caught, String file, long nanos) {}
 
     /** Whether every bug was found. */
     public boolean all() {
@@ -42,7 +42,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     }
 
     /** A table with a row for each bug. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         String file = files() ? "file" : "";
         Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
         for (Row row : rows) {

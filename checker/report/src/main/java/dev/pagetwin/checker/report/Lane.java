@@ -13,10 +13,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Lane(LaneKind kind, String name, List<Change> changes) {
     /** The attributes that changed at a step. */
-    public record Change(int step, List<Trait> traits) {
+    public record Change(int step, List<Attribute> traits) {
         /** The change as one line. */
         public String text() {
-            return traits.stream().map(Trait::text).collect(Collectors.joining(", "));
+            return traits.stream().map(Attribute::text).collect(Collectors.joining(", "));
         }
 
         /** Whether specification and implementation differ here. */
@@ -31,7 +31,7 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
      * @param spec the specification's value
      * @param impl the implementation's value if different, else null
      */
-    public record Trait(String spec, @Nullable String impl) {
+    public record Attribute(String spec, @Nullable String impl) {
         /** The value, or both values if they differ. */
         public String text() {
             return impl == null ? spec : "[spec " + spec + " | impl " + impl + "]";

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.report.Lane.Attribute;
 import dev.pagetwin.checker.report.Lane.Change;
-import dev.pagetwin.checker.report.Lane.Trait;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,9 +20,9 @@ public final class Lanes {
 
     /** An object's attributes in specification and implementation. */
     private record Held(List<String> spec, @Nullable List<String> impl) {
-        Trait trait(int i) {
+        Attribute trait(int i) {
             String same = spec.get(i);
-            return new Trait(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i));
+            return new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i));
         }
 
         boolean split() {
@@ -66,7 +66,7 @@ public final class Lanes {
         Map<String, Boolean> split = new LinkedHashMap<>();
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
             view.apply(frame).forEach((lane, now) -> {
-                List<Trait> traits = changes(before.getOrDefault(lane, now), now);
+                List<Attribute> traits = changes(before.getOrDefault(lane, now), now);
                 if (!traits.isEmpty()) {
                     found.computeIfAbsent(lane, name -> new ArrayList<>()).add(new Change(frame.step(), traits));
                 }
@@ -103,8 +103,8 @@ public final class Lanes {
         return held;
     }
 
-    private static List<Trait> changes(Held old, Held now) {
-        List<Trait> changes = new ArrayList<>();
+    private static List<Attribute> changes(Held old, Held now) {
+        List<Attribute> changes = new ArrayList<>();
         for (int i = 0; i < now.spec().size(); i++) {
             if (!old.trait(i).equals(now.trait(i))) {
                 changes.add(now.trait(i));

@@ -31,7 +31,7 @@ public record LengthsReport(List<Long> seeds, List<Row> rows, int left) {
      * @param caught the result for each seed
      * @param nanos the total time
      */
-    public record Row(SeededBug bug, boolean proven, List<Hunt.Catch> caught, long nanos) {
+    public record Row(SeededBug bug, boolean proven, List<Hunt.Detected> caught, long nanos) {
         private long reached() {
             return caught.stream().filter(one -> length(one) == bug.shortest()).count();
         }
@@ -42,7 +42,7 @@ public record LengthsReport(List<Long> seeds, List<Row> rows, int left) {
     }
 
     /** The number of steps, or 0 if it was not found. */
-    private static int length(Hunt.Catch one) {
+    private static int length(Hunt.Detected one) {
         Counterexample cex = one.counterexample();
         return cex == null ? 0 : cex.steps().size();
     }
@@ -73,7 +73,7 @@ public record LengthsReport(List<Long> seeds, List<Row> rows, int left) {
     }
 
     /** A table with a row for each bug. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> headings = new ArrayList<>(List.of("bug", ">shortest"));
         seeds.forEach(seed -> headings.add(">seed " + seed));
         headings.addAll(List.of(">reached", ""));

@@ -27,7 +27,7 @@ public record PoliciesReport(Comparison comparison) {
     }
 
     /** Formats the model, one table per workload and a legend. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>(Wrap.words("", model()));
         for (Workload workload : Workload.values()) {
             lines.add("");

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.report;
 import dev.pagetwin.checker.search.ImpossibleRaces;
 import dev.pagetwin.checker.search.InFlight;
 import dev.pagetwin.checker.search.RaceCoverage;
-import dev.pagetwin.checker.search.RaceCoverage.Overlap;
+import dev.pagetwin.checker.search.RaceCoverage.Race;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
@@ -23,12 +23,12 @@ final class RaceCoverageText {
     }
 
     /** One row per in-progress activity, then the uncovered races, and the impossible ones with reasons. */
-    static List<String> lines(RaceCoverage overlaps, Paint paint) {
+    static List<String> lines(RaceCoverage overlaps, Colours paint) {
         Table table = new Table("in flight", ">operations taken", ">impossible", ">never reached");
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             int[] cells = new int[3];
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                Overlap overlap = new Overlap(InFlight.ALL.get(i), Ops.KINDS.get(j));
+                Race overlap = new Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
                 boolean impossible = ImpossibleRaces.why(overlap) != null;
                 cells[overlaps.taken(i, j) > 0 ? 0 : impossible ? 1 : 2]++;
             }
@@ -42,10 +42,10 @@ final class RaceCoverageText {
         return lines;
     }
 
-    private static String words(List<Overlap> overlaps) {
+    private static String words(List<Race> overlaps) {
         return overlaps.isEmpty()
                 ? "none"
-                : String.join(", ", overlaps.stream().map(Overlap::toString).toList());
+                : String.join(", ", overlaps.stream().map(Race::toString).toList());
     }
 
     private static Map<String, String> reasons(RaceCoverage overlaps) {

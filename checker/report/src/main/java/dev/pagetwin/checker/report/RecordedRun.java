@@ -6,7 +6,7 @@ import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.HiddenState;
 import dev.pagetwin.checker.twin.Observer;
 import dev.pagetwin.checker.twin.Twin;
-import dev.pagetwin.spec.Ledger;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.op.Op;
@@ -31,10 +31,10 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
      * @param beneath implementation-only state; empty if unreadable
      * @param monitored how often each {@link Monitor}'s precondition was met so far
      */
-    public record Frame(int step, Side spec, @Nullable Side impl, Beneath beneath, List<Long> monitored) {}
+    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState beneath, List<Long> monitored) {}
 
     /** A state and its reference counts. */
-    public record Side(Machine machine, Ledger ledger) {}
+    public record Side(Machine machine, Accounting ledger) {}
 
     /**
      * Implementation-only state.
@@ -42,7 +42,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
      * @param records each swap slot's saved tags as hexadecimal digits; empty if it has none
      * @param words the raw non-empty PTEs, keyed by mm and virtual page
      */
-    public record Beneath(List<String> records, Map<String, Long> words) {}
+    public record ImplOnlyState(List<String> records, Map<String, Long> words) {}
 
     /** Replays the counterexample on the design. */
     public static RecordedRun of(Counterexample cex, Design design) {
@@ -65,7 +65,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
         for (int i = 0; i < Monitor.ALL.size(); i++) {
             monitored.add(twin.oracle().monitored(i));
         }
-        return new Frame(step, new Side(spec, Ledger.of(spec)), impl(twin), beneath(twin, spec), monitored);
+        return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), beneath(twin, spec), monitored);
     }
 
     /** The state may be unreadable after a crash. */
@@ -77,7 +77,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
         }
     }
 
-    private static Beneath beneath(Twin twin, Machine spec) {
+    private static ImplOnlyState beneath(Twin twin, Machine spec) {
         try {
             HiddenState residue = twin.residue();
             List<String> records = new ArrayList<>();
@@ -90,9 +90,9 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
                 }
                 records.add(tags.toString());
             }
-            return new Beneath(List.copyOf(records), twin.words());
+            return new ImplOnlyState(List.copyOf(records), twin.words());
         } catch (RuntimeException e) {
-            return new Beneath(List.of(), Map.of());
+            return new ImplOnlyState(List.of(), Map.of());
         }
     }
 }

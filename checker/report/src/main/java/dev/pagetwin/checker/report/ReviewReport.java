@@ -41,7 +41,7 @@ public record ReviewReport(
     }
 
     /** A row for each question, then one for each other design and preset. */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> headings =
                 new ArrayList<>(List.of("question", review.posting().name(), ">steps"));
         proposals.forEach(answers -> headings.add(answers.get(0).design().name()));

@@ -44,7 +44,7 @@ public final class Table {
      * Formats the table within {@value Wrap#WIDTH} characters. Cells wrap at spaces; columns that still do not fit move
      * to another table below, which repeats the first column.
      */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>();
         int next = 1;
         do {

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.report;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.review.BlockReservation;
+import dev.pagetwin.checker.review.BlockReservation.Formula;
 import dev.pagetwin.checker.review.BlockReservation.Question;
 import dev.pagetwin.checker.review.BlockReservation.Reserved;
 import dev.pagetwin.checker.review.BlockReservation.Row;
-import dev.pagetwin.checker.review.BlockReservation.Way;
 import dev.pagetwin.checker.target.Verdict;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,13 +19,13 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
     public Verdict verdict() {
         boolean right = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
                 && questions.stream()
-                        .allMatch(question -> BlockReservation.WAYS.stream()
+                        .allMatch(question -> BlockReservation.FORMULAS.stream()
                                 .allMatch(way -> question.reserved(way).right()));
         return right ? Verdict.PASS : Verdict.FAIL;
     }
 
     /** Formats the review questions (in pages), then the parameter sweep (in blocks). */
-    public List<String> lines(Paint paint) {
+    public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
         lines.addAll(questionTable().lines(paint));
@@ -39,7 +39,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         Table table = table("question");
         for (Question question : questions) {
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
-            for (Way way : BlockReservation.WAYS) {
+            for (Formula way : BlockReservation.FORMULAS) {
                 Reserved reserved = question.reserved(way);
                 int beyond = question.beyond(way);
                 String past = beyond == 0 ? "" : ", " + beyond + " past the end";
@@ -74,7 +74,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
     private static Table table(String... headings) {
         List<String> all = new ArrayList<>(List.of(headings));
         all.add(">needed");
-        BlockReservation.WAYS.forEach(way -> all.add(way.name()));
+        BlockReservation.FORMULAS.forEach(way -> all.add(way.name()));
         return new Table(all.toArray(String[]::new));
     }
 
@@ -102,7 +102,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
     /** The summary line. */
     public String sentence() {
         List<String> parts = new ArrayList<>();
-        for (int i = 0; i < BlockReservation.WAYS.size(); i++) {
+        for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
             int way = i;
             long few = grid.stream()
                     .filter(row -> row.reserved().get(way).missing() > 0)
@@ -113,7 +113,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
             String wrong = few + many == 0
                     ? "reserves what is needed in all " + grid.size() + " rows"
                     : "reserves too many in " + many + ", too few in " + few + " of " + grid.size() + " rows";
-            parts.add(BlockReservation.WAYS.get(way).name() + " " + wrong);
+            parts.add(BlockReservation.FORMULAS.get(way).name() + " " + wrong);
         }
         return String.join("; ", parts);
     }
@@ -135,7 +135,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         place(json, question.start(), question.block(), question.order());
         json.addProperty("first", question.first());
         json.addProperty("needed", question.needed());
-        for (Way way : BlockReservation.WAYS) {
+        for (Formula way : BlockReservation.FORMULAS) {
             JsonObject of = json(question.reserved(way), question.block());
             of.addProperty("beyond", question.beyond(way));
             json.add(way.name(), of);
@@ -149,7 +149,8 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         json.add("tagPages", Json.array(row.tagPages(), JsonPrimitive::new));
         json.addProperty("needed", row.needed());
         for (int i = 0; i < row.reserved().size(); i++) {
-            json.add(BlockReservation.WAYS.get(i).name(), json(row.reserved().get(i), 1));
+            json.add(
+                    BlockReservation.FORMULAS.get(i).name(), json(row.reserved().get(i), 1));
         }
         return json;
     }

@@ -77,10 +77,11 @@ public final class Pages {
         List<RunPage.Found> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of("mte", id);
-            rows.add(new HuntReport.Row(new Hunt.Catch(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
+            rows.add(new HuntReport.Row(new Hunt.Detected(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
             found.add(new RunPage.Found(cex, id + ".html"));
         }
-        rows.add(new HuntReport.Row(new Hunt.Catch(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
+        rows.add(new HuntReport.Row(
+                new Hunt.Detected(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
         Throughput throughput = new Throughput();
         throughput.at("all bugs", 0);
         throughput.at("all bugs", 3711);

@@ -64,7 +64,7 @@ class PagesInBrowser {
     }
 
     @ParameterizedTest
-    @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "mte, cow-map-forgets-entry-check"})
+    @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "mte, cow-map-forgets-pte-same"})
     void readerStepsFollowsALinkFindsAndReadsBothValues(String category, String bug) throws Exception {
         Counterexample cex = Pages.of(category, bug);
         int last = cex.steps().size();

@@ -81,6 +81,6 @@ class CheckReportTest {
         CheckReport report = report(everything(), Replayed.skipped("not about this design"));
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence()).endsWith("counterexamples not replayed");
-        assertThat(CheckText.summary(report, Paint.PLAIN)).contains("bugs caught   SKIP: not about this design");
+        assertThat(CheckText.summary(report, Colours.PLAIN)).contains("bugs caught   SKIP: not about this design");
     }
 }

@@ -9,7 +9,7 @@ class TableTest {
     void columnsAreAsWideAsTheirWidestCell() {
         Table table =
                 new Table("name", ">steps", "what").row("a", 1_234_567L, "x").row("longer", 0, "");
-        assertThat(table.lines(Paint.PLAIN))
+        assertThat(table.lines(Colours.PLAIN))
                 .containsExactly("name        steps  what", "a       1,234,567  x", "longer          0");
     }
 
@@ -18,7 +18,7 @@ class TableTest {
         String word = "x".repeat(30);
         Table table =
                 new Table("name", ">how many there are", "a", "b").row("first " + word, 12, word, word + " " + word);
-        assertThat(table.lines(Paint.PLAIN))
+        assertThat(table.lines(Colours.PLAIN))
                 .containsExactly(
                         "name                              how many there  a",
                         "                                             are",
@@ -32,6 +32,6 @@ class TableTest {
 
     @Test
     void onlyTheHeadingIsPainted() {
-        assertThat(new Table("a").row("b").lines(Paint.COLOURS)).containsExactly("\u001b[1ma\u001b[0m", "b");
+        assertThat(new Table("a").row("b").lines(Colours.COLOURS)).containsExactly("\u001b[1ma\u001b[0m", "b");
     }
 }

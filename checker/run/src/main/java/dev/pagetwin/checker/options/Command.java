@@ -3,8 +3,8 @@ package dev.pagetwin.checker.options;
 import com.google.gson.JsonElement;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.target.BadInput;
@@ -59,8 +59,8 @@ public abstract class Command implements Callable<Integer> {
         return spec().commandLine().getErr();
     }
 
-    public Paint paint() {
-        return Terminal.colours() ? Paint.COLOURS : Paint.PLAIN;
+    public Colours paint() {
+        return Terminal.colours() ? Colours.COLOURS : Colours.PLAIN;
     }
 
     public void print(List<String> lines) {

@@ -68,7 +68,7 @@ public final class Names {
     }
 
     /** For {@code completionCandidates}. */
-    public static final class OfPostings implements Iterable<String> {
+    public static final class OfSeries implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
             return postings().iterator();

@@ -5,8 +5,8 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.html.RunPages;
 import dev.pagetwin.checker.html.Throughput;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.ExploreReport;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.Hunt;
@@ -81,7 +81,7 @@ public record ExhaustiveCheck(
         }
         return new RunResult(
                 tests,
-                report.lines(Paint.PLAIN),
+                report.lines(Colours.PLAIN),
                 report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
@@ -93,7 +93,7 @@ public record ExhaustiveCheck(
             names = List.of(wanted == null ? "tiny" : wanted.preset());
         }
         List<Question> questions = new ArrayList<>();
-        for (Preset preset : PresetChoice.of(names)) {
+        for (Preset preset : PresetSelection.of(names)) {
             Preset fitting = PairModelSource.fitting(preset, design);
             Question all =
                     Question.all(fitting, specOnly ? null : design, symmetric()).within(depth);

@@ -10,7 +10,7 @@ import dev.pagetwin.checker.html.CexPage;
 import dev.pagetwin.checker.html.CexReportData;
 import dev.pagetwin.checker.html.RunPage;
 import dev.pagetwin.checker.report.CexText;
-import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
@@ -48,7 +48,7 @@ public final class Failures {
     static TestResult found(Counterexample cex, RecordedRun run, List<String> notes, RunContext context) {
         Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
         String detail =
-                "\n" + String.join("\n", CexText.lines(cex, run, Paint.PLAIN)) + "\n\n" + String.join("\n", notes);
+                "\n" + String.join("\n", CexText.lines(cex, run, Colours.PLAIN)) + "\n\n" + String.join("\n", notes);
         TestResult test = TestResult.of(cex.id(), Verdict.FAIL, cex.divergence().summary())
                 .withSignature(signature(cex.divergence()))
                 .withHtml(() -> CexPage.of(CexReportData.of(cex, run)));

@@ -10,8 +10,8 @@ import dev.pagetwin.checker.report.CheckJson;
 import dev.pagetwin.checker.report.CheckReport;
 import dev.pagetwin.checker.report.CheckReport.Diverged;
 import dev.pagetwin.checker.report.CheckText;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.LongRunText;
-import dev.pagetwin.checker.report.Paint;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.report.Replayed;
 import dev.pagetwin.checker.search.Coverage;
@@ -86,7 +86,7 @@ public final class RandomCheck {
     }
 
     RunResult run() {
-        List<Preset> asked = PresetChoice.of(settings.presets()).stream()
+        List<Preset> asked = PresetSelection.of(settings.presets()).stream()
                 .filter(preset -> !settings.presets().isEmpty() || design.matters(preset.bounds()))
                 .toList();
         List<Preset> chosen = asked.stream()
@@ -119,9 +119,9 @@ public final class RandomCheck {
         tests.addAll(report.tests());
         List<String> summary = new ArrayList<>();
         if (settings.verbose() || settings.races()) {
-            summary.addAll(CheckText.tables(report, settings.races(), Paint.PLAIN));
+            summary.addAll(CheckText.tables(report, settings.races(), Colours.PLAIN));
         }
-        summary.addAll(CheckText.summary(report, Paint.PLAIN));
+        summary.addAll(CheckText.summary(report, Colours.PLAIN));
         List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());
         return new RunResult(
                 tests,

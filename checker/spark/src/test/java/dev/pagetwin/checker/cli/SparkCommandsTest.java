@@ -138,7 +138,7 @@ class SparkCommandsTest {
     void aKernelFailsAlike() throws IOException {
         FakeCache.fill(temp);
         Path caught = Files.createDirectory(temp.resolve("caught"));
-        Ran.committed(caught, "adi-zap-forgets-record");
+        Ran.committed(caught, "adi-zap-leaks-tags");
         List<String> check = List.of(
                 "check",
                 "--kernel=6.12",

@@ -86,8 +86,8 @@ final class AdiInC extends Adi {
         return heap;
     }
 
-    private Map<String, Sandbox.Answer> answers() {
-        Map<String, Sandbox.Answer> answers = new HashMap<>();
+    private Map<String, Sandbox.ImportHandler> answers() {
+        Map<String, Sandbox.ImportHandler> answers = new HashMap<>();
         answers.put("alloc", a -> {
             int address = heap().alloc((int) a[0]);
             if (address == 0) {

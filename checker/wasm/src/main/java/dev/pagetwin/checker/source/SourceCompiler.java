@@ -152,10 +152,10 @@ final class SourceCompiler {
     Sandbox sandbox(
             List<String> defines,
             int pages,
-            Map<String, Sandbox.Answer> answers,
+            Map<String, Sandbox.ImportHandler> answers,
             Function<MemoryLimits, Memory> memory) {
         Sandbox[] self = new Sandbox[1];
-        Map<String, Sandbox.Answer> all = new HashMap<>(answers);
+        Map<String, Sandbox.ImportHandler> all = new HashMap<>(answers);
         all.put(CALLED, arguments -> {
             if (self[0].isInspecting()) {
                 return 0;

@@ -62,7 +62,7 @@ public final class SourceDesign implements Design {
      * @param linux the kernel tree for headers, or null for the tree containing the first file
      * @param patch a patch to apply to copies first, or null
      */
-    public record Wanted(
+    public record Request(
             List<Path> files,
             @Nullable Path linux,
             @Nullable Path patch) {}
@@ -72,7 +72,7 @@ public final class SourceDesign implements Design {
      *
      * @throws SourceException on a compiler error or an undefined function
      */
-    public static SourceDesign of(Wanted wanted) throws SourceException {
+    public static SourceDesign of(Request wanted) throws SourceException {
         try {
             Path directory = Files.createTempDirectory("pagetwin-source");
             Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));

@@ -66,7 +66,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             throw new IllegalArgumentException(
                     "the C shim supports " + MMS + " address spaces of " + STRIDE + " pages");
         }
-        Map<String, Sandbox.Answer> answers = new HashMap<>();
+        Map<String, Sandbox.ImportHandler> answers = new HashMap<>();
         Sandbox[] made = new Sandbox[1];
         answers.put("wrong", a -> {
             throw new Trap(made[0].memory().readCString((int) a[0]));

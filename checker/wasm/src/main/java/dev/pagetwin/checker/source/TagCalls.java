@@ -132,7 +132,7 @@ final class TagCalls {
         this.source = new byte[packed.length];
         this.ghost = new byte[packed.length];
         this.spread = new byte[tagBytes(env.geometry())];
-        Map<String, Sandbox.Answer> answers = new HashMap<>();
+        Map<String, Sandbox.ImportHandler> answers = new HashMap<>();
         answers.put("alloc", a -> alloc((int) a[0], a[1] != 0));
         answers.put("free", a -> free((int) a[0]));
         answers.put("wrong", a -> wrong((int) a[0]));

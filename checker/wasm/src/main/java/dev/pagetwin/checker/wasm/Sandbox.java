@@ -21,7 +21,7 @@ import run.endive.wasm.types.MemoryLimits;
 public final class Sandbox {
     /** The Java implementation of a function that C imports. */
     @FunctionalInterface
-    public interface Answer {
+    public interface ImportHandler {
         /**
          * Handles a call from C.
          *
@@ -44,7 +44,7 @@ public final class Sandbox {
     }
 
     private static final long[] NOTHING = {};
-    private static final Answer UNKNOWN = arguments -> 0;
+    private static final ImportHandler UNKNOWN = arguments -> 0;
 
     private final WasmModule code;
     private final Instance instance;
@@ -62,11 +62,12 @@ public final class Sandbox {
      * @param answers import implementations by name; calling any other import traps
      * @param memory creates the memory
      */
-    public Sandbox(WasmModule code, int pages, Map<String, Answer> answers, Function<MemoryLimits, Memory> memory) {
+    public Sandbox(
+            WasmModule code, int pages, Map<String, ImportHandler> answers, Function<MemoryLimits, Memory> memory) {
         this.code = code;
         List<ImportFunction> host = new ArrayList<>();
-        for (WasmModule.Asked one : code.asked()) {
-            Answer answer = answers.getOrDefault(one.name(), UNKNOWN);
+        for (WasmModule.Import one : code.asked()) {
+            ImportHandler answer = answers.getOrDefault(one.name(), UNKNOWN);
             boolean returns = !one.type().returns().isEmpty();
             host.add(new HostFunction(one.module(), one.name(), one.type(), (caller, arguments) -> {
                 if (answer == UNKNOWN) {

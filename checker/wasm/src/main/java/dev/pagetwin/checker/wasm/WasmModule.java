@@ -49,14 +49,14 @@ public final class WasmModule {
     }
 
     /** An imported function. */
-    record Asked(String module, String name, FunctionType type) {}
+    record Import(String module, String name, FunctionType type) {}
 
-    List<Asked> asked() {
-        List<Asked> asked = new ArrayList<>();
+    List<Import> asked() {
+        List<Import> asked = new ArrayList<>();
         for (int i = 0; i < module.importSection().importCount(); i++) {
             if (module.importSection().getImport(i) instanceof FunctionImport one) {
-                asked.add(
-                        new Asked(one.module(), one.name(), module.typeSection().getType(one.typeIndex())));
+                asked.add(new Import(
+                        one.module(), one.name(), module.typeSection().getType(one.typeIndex())));
             }
         }
         return asked;
@@ -64,7 +64,7 @@ public final class WasmModule {
 
     /** The names of the imported functions. */
     public List<String> calls() {
-        return asked().stream().map(Asked::name).toList();
+        return asked().stream().map(Import::name).toList();
     }
 
     /** Whether the module exports something of this name. */

@@ -34,7 +34,7 @@ class SandboxTest {
                 List.of(directory.resolve("guest.o"), directory.resolve("counter.o")),
                 List.of("--export=export", "--export=pt_steps", "--export=pt_line", "--export=pt_ran"),
                 module);
-        Map<String, Sandbox.Answer> answers = Map.of("outside", arguments -> arguments[0] + 1);
+        Map<String, Sandbox.ImportHandler> answers = Map.of("outside", arguments -> arguments[0] + 1);
         return new Sandbox(new WasmModule(Files.readAllBytes(module), lines), 4, answers, ByteArrayMemory::new);
     }
 

@@ -1,7 +1,7 @@
 package dev.pagetwin.impl.arch.mte;
 
-import dev.pagetwin.impl.arch.mte.store.MapRecords;
-import dev.pagetwin.impl.arch.mte.store.TagRecords;
+import dev.pagetwin.impl.arch.mte.store.MapTagStore;
+import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -19,11 +19,11 @@ public class MteSaveAtUnmap extends MteSwapTags {
 
     /** @param scrub whether every zeroed page gets zero tags, even outside tagged VMAs */
     public MteSaveAtUnmap(boolean scrub) {
-        this(scrub, MapRecords::new);
+        this(scrub, MapTagStore::new);
     }
 
     /** @param maker creates the store for saved tags, which here allocates in atomic context */
-    public MteSaveAtUnmap(boolean scrub, IntFunction<? extends TagRecords> maker) {
+    public MteSaveAtUnmap(boolean scrub, IntFunction<? extends SavedTagStore> maker) {
         super(maker);
         this.scrub = scrub;
     }

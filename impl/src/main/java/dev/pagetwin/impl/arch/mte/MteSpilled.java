@@ -1,8 +1,8 @@
 package dev.pagetwin.impl.arch.mte;
 
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.arch.mte.store.SlabRecords;
-import dev.pagetwin.impl.arch.mte.store.SpilledRecords;
+import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
+import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 
@@ -25,7 +25,7 @@ public class MteSpilled extends MteSwapTags {
 
     /** @param records the number of pages whose saved tags may stay in memory, excluding prefetched ones */
     public MteSpilled(int records) {
-        super(tagBytes -> new SpilledRecords(new SlabRecords(tagBytes), tagBytes, (long) records * tagBytes));
+        super(tagBytes -> new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) records * tagBytes));
     }
 
     @Override

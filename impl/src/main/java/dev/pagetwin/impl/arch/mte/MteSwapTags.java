@@ -3,8 +3,8 @@ package dev.pagetwin.impl.arch.mte;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.Guarantee;
-import dev.pagetwin.impl.arch.mte.store.MapRecords;
-import dev.pagetwin.impl.arch.mte.store.TagRecords;
+import dev.pagetwin.impl.arch.mte.store.MapTagStore;
+import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
 import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -23,8 +23,8 @@ public class MteSwapTags extends Mte {
     private static final int TYPE_SHIFT = 58;
     private static final long[] NOTHING = {};
 
-    private final IntFunction<? extends TagRecords> maker;
-    private @MonotonicNonNull TagRecords records;
+    private final IntFunction<? extends SavedTagStore> maker;
+    private @MonotonicNonNull SavedTagStore records;
 
     /** Scratch buffer for restore, which must not allocate. */
     private byte[] found = new byte[0];
@@ -36,17 +36,17 @@ public class MteSwapTags extends Mte {
 
     /** Allocates a separate buffer for each page's saved tags. */
     public MteSwapTags() {
-        this(MapRecords::new);
+        this(MapTagStore::new);
     }
 
     /** @param maker creates the store for saved tags, given the size in bytes of a page's packed tags */
-    protected MteSwapTags(IntFunction<? extends TagRecords> maker) {
+    protected MteSwapTags(IntFunction<? extends SavedTagStore> maker) {
         this.maker = maker;
     }
 
     /** The store for saved tags. */
-    protected final TagRecords records() {
-        TagRecords made = records;
+    protected final SavedTagStore records() {
+        SavedTagStore made = records;
         if (made == null) {
             made = maker.apply(env().geometry().tagBytes());
             found = new byte[env().geometry().tagBytes()];

@@ -278,7 +278,7 @@ public class TagStorage {
         if (users[block] == 0) {
             invalidateData(block);
             if (listener != null) {
-                listener.blockTaken(block);
+                listener.blockReserved(block);
             }
         }
         users[block] += more;

@@ -7,7 +7,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RandomSteps;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.arch.mte.store.SpilledRecords;
+import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -50,8 +50,8 @@ class StoredTagsTest {
             super(records);
         }
 
-        SpilledRecords spilled() {
-            return (SpilledRecords) records();
+        SpillingTagStore spilled() {
+            return (SpillingTagStore) records();
         }
 
         @Override

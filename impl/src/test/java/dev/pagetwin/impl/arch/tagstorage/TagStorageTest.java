@@ -382,7 +382,7 @@ class TagStorageTest {
             }
 
             @Override
-            public void blockTaken(int block) {
+            public void blockReserved(int block) {
                 heard.add("taken " + block);
             }
 
@@ -397,7 +397,7 @@ class TagStorageTest {
             }
 
             @Override
-            public void tagsWrittenAstray(int pfn) {
+            public void tagsWrittenWithoutStorage(int pfn) {
                 heard.add("astray " + pfn);
             }
         };

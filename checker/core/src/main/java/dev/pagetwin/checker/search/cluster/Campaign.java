@@ -113,9 +113,9 @@ public final class Campaign {
                     part.stream().mapToLong(Run::number).toArray(),
                     part.stream().mapToInt(Run::most).toArray()));
         }
-        List<CampaignRuns.Seen> seen = cluster.run(jobs);
+        List<CampaignRuns.Result> seen = cluster.run(jobs);
         for (int shard = 0; shard < shards; shard++) {
-            CampaignRuns.Seen one = seen.get(shard);
+            CampaignRuns.Result one = seen.get(shard);
             one.reached().forEach((place, coverage) -> reached[place].add(coverage));
             one.nanos().forEach((place, time) -> nanos[place] += time);
             List<Run> done = parts.get(shard).subList(0, one.done());

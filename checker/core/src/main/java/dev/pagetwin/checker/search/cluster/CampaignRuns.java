@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * @param most each run's step limit
  */
 record CampaignRuns(DesignName design, List<String> presets, long seed, int[] places, long[] runs, int[] most)
-        implements Cluster.Job<CampaignRuns.Seen> {
+        implements Cluster.Job<CampaignRuns.Result> {
     private static final long serialVersionUID = 1L;
 
     /**
@@ -34,7 +34,7 @@ record CampaignRuns(DesignName design, List<String> presets, long seed, int[] pl
      * @param reached coverage by preset index
      * @param nanos elapsed nanoseconds by preset index
      */
-    record Seen(int done, boolean disagrees, Map<Integer, Coverage> reached, Map<Integer, Long> nanos)
+    record Result(int done, boolean disagrees, Map<Integer, Coverage> reached, Map<Integer, Long> nanos)
             implements Serializable {
         private static final long serialVersionUID = 1L;
     }
@@ -48,7 +48,7 @@ record CampaignRuns(DesignName design, List<String> presets, long seed, int[] pl
     }
 
     @Override
-    public Seen run() {
+    public Result run() {
         Design known = design.design();
         Map<Integer, RandomSearch> searches = new HashMap<>();
         Map<Integer, Long> nanos = new TreeMap<>();
@@ -65,6 +65,6 @@ record CampaignRuns(DesignName design, List<String> presets, long seed, int[] pl
         }
         Map<Integer, Coverage> reached = new TreeMap<>();
         searches.forEach((place, search) -> reached.put(place, search.coverage()));
-        return new Seen(done, disagrees, reached, nanos);
+        return new Result(done, disagrees, reached, nanos);
     }
 }

@@ -16,7 +16,7 @@ import java.util.Arrays;
  * @param from the first run number, inclusive
  * @param to the last run number, exclusive
  */
-record HuntRuns(String bug, Compare compare, long seed, long from, long to) implements Cluster.Job<HuntRuns.Seen> {
+record HuntRuns(String bug, Compare compare, long seed, long from, long to) implements Cluster.Job<HuntRuns.Result> {
     private static final long serialVersionUID = 1L;
 
     /**
@@ -25,7 +25,7 @@ record HuntRuns(String bug, Compare compare, long seed, long from, long to) impl
      * @param steps the length of each run, up to the one that reproduces the bug
      * @param shows whether the last run reproduced it
      */
-    record Seen(int[] steps, boolean shows) implements Serializable {
+    record Result(int[] steps, boolean shows) implements Serializable {
         private static final long serialVersionUID = 1L;
     }
 
@@ -38,7 +38,7 @@ record HuntRuns(String bug, Compare compare, long seed, long from, long to) impl
     }
 
     @Override
-    public Seen run() {
+    public Result run() {
         SeededBug wanted = DesignName.named(bug);
         RandomSearch search = new RandomSearch(preset(wanted), wanted.design(), compare);
         search.skipTo(from);
@@ -48,9 +48,9 @@ record HuntRuns(String bug, Compare compare, long seed, long from, long to) impl
             RandomSearch.Found found = search.next(seed, Long.MAX_VALUE);
             steps[i] = (int) (search.coverage().steps() - before);
             if (found != null && wanted.shownBy(found.divergence())) {
-                return new Seen(Arrays.copyOf(steps, i + 1), true);
+                return new Result(Arrays.copyOf(steps, i + 1), true);
             }
         }
-        return new Seen(steps, false);
+        return new Result(steps, false);
     }
 }

@@ -31,13 +31,13 @@ public final class ShardedHunt {
     /**
      * Tests the seeded bug's preset for up to {@code most} steps, and locally shrinks the first run that reproduces it.
      */
-    public Hunt.Catch bug(SeededBug bug, Compare compare, long most, Progress progress) throws IOException {
+    public Hunt.Detected bug(SeededBug bug, Compare compare, long most, Progress progress) throws IOException {
         Preset preset = HuntRuns.preset(bug);
         long steps = 0;
         long next = 0;
         int runs = FIRST_RUNS;
         while (steps < most) {
-            for (HuntRuns.Seen seen : cluster.run(wave(bug, compare, next, runs))) {
+            for (HuntRuns.Result seen : cluster.run(wave(bug, compare, next, runs))) {
                 for (int i = 0; i < seen.steps().length && steps < most; i++, next++) {
                     boolean shows = seen.shows() && i == seen.steps().length - 1;
                     if (shows && seen.steps()[i] <= most - steps) {

@@ -60,10 +60,10 @@ final class Canonicalizer {
     Canonicalizer(Bounds b, MachineCodec codec) {
         this.bounds = b;
         this.codec = codec;
-        this.orders = Orders.all(b.mms()).toArray(int[][]::new);
+        this.orders = Permutations.all(b.mms()).toArray(int[][]::new);
         this.inGroups = b.order() > 0 || b.devices() > 1;
-        this.frameOrders = inGroups ? Groups.orders(b.pages(), b.order()) : List.of();
-        this.slotOrders = inGroups ? Groups.slots(b) : List.of();
+        this.frameOrders = inGroups ? FolioPermutations.orders(b.pages(), b.order()) : List.of();
+        this.slotOrders = inGroups ? FolioPermutations.slots(b) : List.of();
         this.names = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
         this.named = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
         this.nameless = new int[][] {new int[b.mms()], {}, new int[b.pages()], new int[b.slots()]};
@@ -93,7 +93,7 @@ final class Canonicalizer {
         for (int[] order : orders) {
             if (isAscending(order)) {
                 named[IdKinds.MM] = order;
-                names[IdKinds.MM] = Orders.inverse(order);
+                names[IdKinds.MM] = Permutations.inverse(order);
                 if (inGroups) {
                     groups();
                 } else {
@@ -142,10 +142,10 @@ final class Canonicalizer {
     private void groups() {
         for (int[] frames : frameOrders) {
             named[IdKinds.PAGE] = frames;
-            names[IdKinds.PAGE] = Orders.inverse(frames);
+            names[IdKinds.PAGE] = Permutations.inverse(frames);
             for (int[] places : slotOrders) {
                 named[IdKinds.SLOT] = places;
-                names[IdKinds.SLOT] = Orders.inverse(places);
+                names[IdKinds.SLOT] = Permutations.inverse(places);
                 put();
             }
         }

@@ -17,12 +17,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class CoverageExpander implements Expander {
     private final SpecExpander spec;
     private final int depth;
-    private final Moves moves;
+    private final ActionTable moves;
     private final TouchedPages touches;
     private final boolean[] met = new boolean[CoveragePoints.ALL];
     private final boolean[] flying = new boolean[InFlight.ALL.size()];
 
-    CoverageExpander(SpecExpander spec, Question question, Moves moves) {
+    CoverageExpander(SpecExpander spec, Question question, ActionTable moves) {
         this.spec = spec;
         this.depth = question.depth();
         this.moves = moves;

@@ -13,19 +13,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Explores the specification to find the reachable coverage points ({@link CoveragePoints}). The set is independent of the
- * thread count; hit counts are not, because each thread counts a point once.
+ * Explores the specification to find the reachable coverage points ({@link CoveragePoints}). The set is independent of
+ * the thread count; hit counts are not, because each thread counts a point once.
  */
 public final class CoverageModel implements Model {
     private final PairModel model;
     private final Question question;
-    private final Moves moves;
+    private final ActionTable moves;
     private final boolean exact;
 
     private CoverageModel(Question question) {
         this.question = question;
         this.model = new PairModel(question);
-        this.moves = new Moves(question.preset());
+        this.moves = new ActionTable(question.preset());
         this.exact = model.keys() == Keys.EXACT;
     }
 
@@ -36,7 +36,7 @@ public final class CoverageModel implements Model {
      * @param states the number of states visited
      * @param exhausted whether all reachable states were visited
      */
-    public record Met(Preset preset, CoveragePoints spots, long states, boolean exhausted) {}
+    public record Reachable(Preset preset, CoveragePoints spots, long states, boolean exhausted) {}
 
     /**
      * Visits every state, with two steps of lookahead.
@@ -44,7 +44,7 @@ public final class CoverageModel implements Model {
      * @param depth the depth limit, or {@link Question#ANY}
      * @throws IOException if checkpoint or spill files cannot be used
      */
-    public static Met met(Preset preset, int depth, Options options) throws IOException {
+    public static Reachable met(Preset preset, int depth, Options options) throws IOException {
         CoverageModel model = new CoverageModel(Question.all(preset, null, true).within(depth));
         SearchResult outcome = new Search(model, options).run();
         List<Long> counters = outcome.counters();
@@ -55,7 +55,7 @@ public final class CoverageModel implements Model {
             }
         }
         boolean all = outcome.status() == SearchResult.Status.EXHAUSTED && counters.get(CoverageCounters.CUT) == 0;
-        return new Met(preset, spots, outcome.distinct(), all);
+        return new Reachable(preset, spots, outcome.distinct(), all);
     }
 
     @Override

@@ -14,7 +14,7 @@ public final class MachineCodec {
 
     /** @throws IllegalArgumentException if the state has a component that cannot be encoded; the message names it */
     public MachineCodec(Bounds bounds) {
-        coder = new Plan(bounds).of(Machine.class);
+        coder = new CoderFactory(bounds).of(Machine.class);
     }
 
     /** The maximum size of an encoded state in bits. */

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class PairExpander implements Expander {
     private final Question question;
-    private final Moves moves;
+    private final ActionTable moves;
     private final MachineCodec codec;
     private final @Nullable Canonicalizer canon;
     private final Kernel kernel;
@@ -54,7 +54,7 @@ final class PairExpander implements Expander {
     /** Whether every step so far was an observation or left the loaded state unchanged. */
     private boolean stuck;
 
-    PairExpander(Question question, Moves moves, Design design, CheckedStateCache judged) {
+    PairExpander(Question question, ActionTable moves, Design design, CheckedStateCache judged) {
         Bounds bounds = question.preset().bounds();
         this.question = question;
         this.judged = judged;

@@ -16,7 +16,7 @@ public final class PairModel implements Model {
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
     private final Question question;
-    private final Moves moves;
+    private final ActionTable moves;
     private final boolean exact;
     private final CheckedStateCache judged;
 
@@ -29,7 +29,7 @@ public final class PairModel implements Model {
     PairModel(Question question, int judged) {
         this.judged = new CheckedStateCache(judged);
         this.question = question;
-        this.moves = new Moves(question.preset());
+        this.moves = new ActionTable(question.preset());
         boolean fits = new MachineCodec(question.preset().bounds()).mostBits() <= Bits.WORD;
         this.exact = question.design() == null && fits;
     }

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class SpecExpander implements Expander {
     private final Question question;
-    private final Moves moves;
+    private final ActionTable moves;
     private final boolean exact;
     private final MachineCodec codec;
     private final @Nullable Canonicalizer canon;
@@ -30,7 +30,7 @@ final class SpecExpander implements Expander {
     private Machine machine;
     private int depth;
 
-    SpecExpander(Question question, Moves moves, boolean exact, CheckedStateCache judged) {
+    SpecExpander(Question question, ActionTable moves, boolean exact, CheckedStateCache judged) {
         Bounds bounds = question.preset().bounds();
         this.question = question;
         this.judged = judged;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class CoverageModelTest {
     private static final Preset PRESET = Objects.requireNonNull(Presets.named("tiny-reuse"));
 
-    private static CoverageModel.Met met;
+    private static CoverageModel.Reachable met;
 
     @BeforeAll
     static void explore() throws IOException {
@@ -68,7 +68,7 @@ class CoverageModelTest {
 
     @Test
     void withLessDepthThereIsLessToMeet() throws IOException {
-        CoverageModel.Met near = CoverageModel.met(PRESET, 3, Options.defaults());
+        CoverageModel.Reachable near = CoverageModel.met(PRESET, 3, Options.defaults());
         assertThat(near.exhausted()).isFalse();
         assertThat(near.states()).isLessThan(met.states());
         int fewer = 0;

@@ -112,7 +112,7 @@ class MachineCodecTest {
     }
 
     private static void refuses(Class<?> type, String message) {
-        assertThatThrownBy(() -> new Plan(Presets.ALL.get(0).bounds()).of(type))
+        assertThatThrownBy(() -> new CoderFactory(Presets.ALL.get(0).bounds()).of(type))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message)
                 .hasMessageContaining("The state may hold");

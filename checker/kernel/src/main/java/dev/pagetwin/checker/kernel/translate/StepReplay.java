@@ -2,11 +2,11 @@ package dev.pagetwin.checker.kernel.translate;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Arg;
@@ -25,7 +25,7 @@ public final class StepReplay {
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */
     public static final Set<String> LEAKS =
-            Set.of(TAG_LEAK, "SlotInUseIsReferenced", "UsersEqualCount", "ReferencesEqualCount");
+            Set.of(TAG_LEAK, "SlotInUseIsReferenced", "SwapCountMatchesEntries", "RefcountMatchesReferences");
 
     /**
      * PASS, FAIL or SKIP.
@@ -76,7 +76,9 @@ public final class StepReplay {
         return new Result(Verdict.PASS, String.join("; ", tested), null);
     }
 
-    /** The swap cache and the swap slot cache delay the freeing of slots, except on a small device that is half full. */
+    /**
+     * The swap cache and the swap slot cache delay the freeing of slots, except on a small device that is half full.
+     */
     private static Program crowded(Program program) {
         int pages = program.setup().get(Arg.PAGES);
         Stream<Call> filler = Stream.of("mmap", "store data=1", "madvise.pageout")

@@ -62,14 +62,14 @@ class TranslatorTest {
 
     @Test
     void protNoneIsLiftedForTheFinalReads() throws Exception {
-        assertThat(Translator.translate(load("mte/unuse-restores-open-only"), kernel(4096))
+        assertThat(Translator.translate(load("mte/unuse-restore-skips-prot-none"), kernel(4096))
                         .toString())
                 .containsSubsequence("stg", "pageout", "prot=none", "swapoff", "prot=ro", "read");
     }
 
     @Test
     void racesAndMissingFeaturesAreNamed() {
-        assertThatThrownBy(() -> Translator.translate(load("mte/cow-map-forgets-entry-check"), kernel(4096)))
+        assertThatThrownBy(() -> Translator.translate(load("mte/cow-map-forgets-pte-same"), kernel(4096)))
                 .hasMessageContaining("it races with step");
         assertThatThrownBy(() -> Translator.translate(
                         load("contpte/set-keeps-cont"), kernel(4096).without(Feature.MTHP, "too old")))

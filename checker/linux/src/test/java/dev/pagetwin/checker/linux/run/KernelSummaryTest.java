@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.target.Baseline;
@@ -59,9 +59,9 @@ class KernelSummaryTest {
 
     @Test
     void untestedCodeIsExplainedUnlessSomethingFailed() {
-        assertThat(new RunReport("check", concluded(context(), UNTESTED)).summary(Paint.PLAIN))
+        assertThat(new RunReport("check", concluded(context(), UNTESTED)).summary(Colours.PLAIN))
                 .contains("the last condition");
-        assertThat(new RunReport("check", concluded(context(), UNTESTED, LOST)).summary(Paint.PLAIN))
+        assertThat(new RunReport("check", concluded(context(), UNTESTED, LOST)).summary(Colours.PLAIN))
                 .doesNotContain("the last condition");
     }
 

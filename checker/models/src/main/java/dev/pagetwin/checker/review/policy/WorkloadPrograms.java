@@ -60,7 +60,7 @@ final class WorkloadPrograms {
     private final Random random;
     private final PolicyTwin ground;
     private final FaultHandler faults;
-    private final List<Due> due = new ArrayList<>();
+    private final List<ShortPin> due = new ArrayList<>();
     private final int[] written = new int[Size.PROGRAMS];
     private boolean anyTagged;
     private long askedTagged;
@@ -73,7 +73,7 @@ final class WorkloadPrograms {
     private long signals;
 
     /** A short-term pin and the tick at which it is released. */
-    private record Due(MmId mm, Va va, int tick) {}
+    private record ShortPin(MmId mm, Va va, int tick) {}
 
     WorkloadPrograms(Policy policy, Workload workload, Size size, long seed) {
         this.policy = policy;
@@ -300,7 +300,7 @@ final class WorkloadPrograms {
         }
         if (!forGood) {
             ground.must(new Storage.Pin(mm, va, true));
-            due.add(new Due(mm, va, until));
+            due.add(new ShortPin(mm, va, until));
         } else if (refusesLong(ground.step(new Pin(mm, va, true))) && faults.leave(entry.page())) {
             Pte.@Nullable Present again = m().mm(mm).present(va);
             if (again != null && again.prot() == Prot.RW) {
@@ -314,7 +314,7 @@ final class WorkloadPrograms {
     }
 
     private void unpin(int tick) {
-        for (Due pin : List.copyOf(due)) {
+        for (ShortPin pin : List.copyOf(due)) {
             if (pin.tick() <= tick) {
                 ground.must(new Unpin(pin.mm(), pin.va()));
                 due.remove(pin);

@@ -92,8 +92,9 @@ class ShardsTest {
         for (String id : List.of("unuse-forgets-restore", "cow-reuses-shared-page", "free-keeps-flag")) {
             SeededBug bug = DesignName.named(id);
             for (long steps : new long[] {1, 150, 20_000}) {
-                Hunt.Catch here = new Hunt(5).bug(bug, Compare.STATE, Limit.ofSteps(steps), Progress.NONE);
-                Hunt.Catch there = new ShardedHunt(new Copies(shards), 5).bug(bug, Compare.STATE, steps, Progress.NONE);
+                Hunt.Detected here = new Hunt(5).bug(bug, Compare.STATE, Limit.ofSteps(steps), Progress.NONE);
+                Hunt.Detected there =
+                        new ShardedHunt(new Copies(shards), 5).bug(bug, Compare.STATE, steps, Progress.NONE);
                 assertThat(there).as("%s in %s steps", id, steps).isEqualTo(here);
             }
         }

@@ -55,7 +55,7 @@ class BugsExploredTest {
 
     @Test
     void symmetryMakesNoBugLonger() throws IOException {
-        for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-record")) {
+        for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
             Question off = Question.all(preset(bug), bug.design(), false).wanting(bug::shownBy);
             assertThat(Exploration.of(off, Options.defaults()).failing()).as(id).hasSize(bug.shortest());

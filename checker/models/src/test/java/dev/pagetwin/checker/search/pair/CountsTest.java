@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every tiny preset, to the end; those that take longest are in {@link CountsLarge}. A count that changes is a change of
- * the specification or of the reference.
+ * Every tiny preset, to the end; those that take longest are in {@link CountsLarge}. A count that changes is a change
+ * of the specification or of the reference.
  */
 class CountsTest {
     @TempDir
@@ -68,7 +68,7 @@ class CountsTest {
     @CsvSource({
         "tiny-swap, 85444, 729446, 38",
         "tiny-unuse, 31472, 303986, 41",
-        "tiny-unuse-closed, 2093, 13089, 29",
+        "tiny-unuse-prot-none, 2093, 13089, 29",
         "tiny-unmap, 20878, 221642, 29",
         "tiny-split-zero, 168, 1268, 20",
         "tiny-zero, 11593, 81602, 26",

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.review.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.report.Paint;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.PoliciesReport;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.twin.Divergence;
@@ -83,7 +83,7 @@ class ComparisonTest {
 
     private static String text(Size size, long seed) {
         PoliciesReport report = new PoliciesReport(Comparison.of(size, seed, (what, done, all) -> {}, Stop.NEVER));
-        List<String> lines = new ArrayList<>(report.lines(Paint.PLAIN));
+        List<String> lines = new ArrayList<>(report.lines(Colours.PLAIN));
         lines.add(report.json().toString().replace("\"seed\":" + seed, "").replace("Seed " + seed, ""));
         return String.join("\n", lines).replace("Seed " + seed, "");
     }

@@ -1,0 +1,50 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.target.Output;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Standard output that remembers its first write error. A broken pipe is not an error; a full disk is. */
+final class CheckedOutput extends OutputStream {
+    private final OutputStream to;
+    private @Nullable IOException failed;
+
+    CheckedOutput(OutputStream to) {
+        this.to = to;
+    }
+
+    @Override
+    public void write(int b) throws IOException {
+        write(new byte[] {(byte) b}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int length) throws IOException {
+        if (failed == null) {
+            try {
+                to.write(bytes, from, length);
+            } catch (IOException e) {
+                failed = e;
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public void flush() throws IOException {
+        to.flush();
+    }
+
+    /** The write error, or null. */
+    @Nullable
+    String fault() {
+        IOException first = failed;
+        if (first == null
+                || String.valueOf(first.getMessage()).toLowerCase(Locale.ROOT).contains("broken pipe")) {
+            return null;
+        }
+        return "the results cannot be printed, " + Output.reason(first);
+    }
+}

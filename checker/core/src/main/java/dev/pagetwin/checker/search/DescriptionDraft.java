@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.search;
+
+import dev.pagetwin.checker.cex.Counterexample.End;
+import dev.pagetwin.checker.cex.Counterexample.Step;
+import dev.pagetwin.checker.twin.ValueText;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Drafts the prose description of a counterexample from its steps. */
+public final class DescriptionDraft {
+    /** Maximum line width. */
+    private static final int WIDTH = 96;
+
+    private DescriptionDraft() {}
+
+    /** Describes a diverging run and its continuation. The last line states the user-visible effect. */
+    static List<String> of(List<Step> steps, @Nullable End end) {
+        List<String> lines = new ArrayList<>(of(steps));
+        if (end != null) {
+            lines.addAll(end.steps().isEmpty() ? List.of() : of(end.steps()));
+            lines.add("");
+            lines.add("In the end " + end.harm().words() + ".");
+        }
+        return lines;
+    }
+
+    private static List<String> of(List<Step> steps) {
+        return of(
+                steps.stream().map(Step::op).toList(),
+                steps.stream().map(Step::result).toList());
+    }
+
+    /** The steps in order, a phrase each, broken into lines. */
+    public static List<String> of(List<Op> ops, List<Result> results) {
+        List<String> lines = new ArrayList<>();
+        StringBuilder line = new StringBuilder();
+        for (int i = 0; i < ops.size(); i++) {
+            String phrase = phrase(ops.get(i), results.get(i)) + (i == ops.size() - 1 ? "." : ";");
+            if (line.length() > 0 && line.length() + 1 + phrase.length() > WIDTH) {
+                lines.add(line.toString());
+                line.setLength(0);
+            }
+            line.append(line.length() == 0 ? "" : " ").append(phrase);
+        }
+        lines.add(line.toString());
+        return lines;
+    }
+
+    private static String phrase(Op op, Result result) {
+        OpKind kind = Ops.kindOf(op);
+        String story = kind.facts().story();
+        String text = story.isEmpty() ? kind.name() : story;
+        for (OpKind.Arg arg : kind.args()) {
+            text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
+        }
+        if (result instanceof Result.Failed) {
+            return text + " (fails)";
+        }
+        return result instanceof Result.Rejected ? text + " (rejected)" : text;
+    }
+}

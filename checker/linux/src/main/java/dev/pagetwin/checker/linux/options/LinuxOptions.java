@@ -1,0 +1,56 @@
+package dev.pagetwin.checker.linux.options;
+
+import dev.pagetwin.checker.linux.run.LinuxTarget;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that only apply to a kernel built from {@code --linux}. */
+public final class LinuxOptions {
+    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov"};
+
+    @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
+    private @Nullable Path config;
+
+    @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
+    private boolean debug;
+
+    @Option(
+            names = "--fail-under",
+            paramLabel = "PERCENT",
+            description = "Exit 3 if fewer of the changed lines ran (default: 75). 0 accepts any untested code.")
+    private int failUnder = 75;
+
+    @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
+    private @Nullable Path lcov;
+
+    public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
+        if (!Files.isDirectory(tree)) {
+            throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
+        }
+        if (failUnder < 0 || failUnder > 100) {
+            throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
+        }
+        Output.checkFile("--lcov", lcov);
+        String words = KernelOptions.word("--linux", tree)
+                + KernelOptions.word("--patch", patch)
+                + KernelOptions.word("--config", config)
+                + (debug ? " --debug " : " ")
+                + kernel.words();
+        return new LinuxTarget.Request(
+                tree,
+                patch == null ? null : patch.toString(),
+                config,
+                debug,
+                kernel.append(),
+                kernel.settings(),
+                words.strip(),
+                failUnder,
+                lcov,
+                verbose,
+                kernel.failFast());
+    }
+}

@@ -1,0 +1,159 @@
+package dev.pagetwin.checker.options;
+
+import dev.pagetwin.checker.design.DesignException;
+import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.run.Remote;
+import dev.pagetwin.checker.search.DesignName;
+import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.source.SourceDesign;
+import dev.pagetwin.checker.stop.Unsupported;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.twin.Design;
+import dev.pagetwin.checker.wasm.SourceException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that select an in-process design: built in, a Java class or compiled C. */
+public final class DesignOptions {
+    public static final String[] OPTIONS = {"--design", "--classpath", "--source", "--linux", "--patch"};
+
+    @Option(
+            names = "--design",
+            paramLabel = "NAME|CLASS",
+            completionCandidates = Names.OfDesigns.class,
+            description = "Test a Java implementation of the architecture's tag hooks: a built-in one (see pagetwin "
+                    + "list designs) or your class. The class runs with your privileges.")
+    private @Nullable String name;
+
+    @Option(
+            names = "--classpath",
+            paramLabel = "JAR",
+            description = "Jar or directory that holds the --design class. Repeatable.")
+    private List<Path> classpath = new ArrayList<>();
+
+    @Option(
+            names = "--source",
+            paramLabel = "FILE.c",
+            split = ",",
+            description = "Test kernel C files such as mteswap.c. clang compiles them for a sandbox, where they "
+                    + "replace that part of the reference implementation.")
+    private List<Path> sources = new ArrayList<>();
+
+    @Option(
+            names = "--linux",
+            paramLabel = "TREE",
+            description = "Build a copy of this kernel tree and test it under QEMU. With --source: the tree for "
+                    + "files and headers.")
+    private @Nullable Path linux;
+
+    @Option(
+            names = "--patch",
+            paramLabel = "SERIES",
+            description = "Apply patches to a copy of --linux: a diff, an mbox, a directory, a git range, or - for "
+                    + "standard input. Default: the tree's uncommitted changes. With --source: a diff.")
+    private @Nullable Path patch;
+
+    private @Nullable Design compiled;
+
+    public boolean given() {
+        return name != null || isCompiled() || patch != null || !classpath.isEmpty();
+    }
+
+    /** One of the options that were given, for an error message. */
+    public String option() {
+        if (isCompiled()) {
+            return sources.isEmpty() ? "--linux" : "--source";
+        }
+        return name != null ? "--design" : patch != null ? "--patch" : "--classpath";
+    }
+
+    /** Whether the design is compiled from local C files. */
+    private boolean isCompiled() {
+        return !sources.isEmpty() || linux != null;
+    }
+
+    /** The name under which cluster workers load the design. */
+    public DesignName named() {
+        if (isCompiled()) {
+            throw new BadInput(
+                    "--source or --linux with another engine: expected --engine local, as the files are only here");
+        }
+        List<String> paths =
+                classpath.stream().map(path -> path.toAbsolutePath().toString()).toList();
+        return new DesignName(null, name == null ? Designs.reference().name() : name, paths);
+    }
+
+    /** Loads or compiles the design; the default is the reference. */
+    public Design design() {
+        String wanted = name;
+        if (!classpath.isEmpty()) {
+            if (wanted == null) {
+                throw new BadInput("--classpath without --design: expected the name of a class on it");
+            }
+            if (Designs.named(wanted) != null) {
+                throw new BadInput("--classpath: found the built-in design " + wanted + ", expected --design CLASS");
+            }
+        }
+        if (isCompiled()) {
+            return compiled();
+        }
+        if (patch != null) {
+            throw new BadInput("--patch: found neither --linux nor --source, expected what it changes");
+        }
+        if (wanted == null) {
+            return Designs.reference();
+        }
+        Design known = Designs.named(wanted);
+        if (known != null) {
+            return known;
+        }
+        if (classpath.isEmpty() && !wanted.contains(".")) {
+            throw BadInput.unknown("--design", wanted, "a design or a class", Names.designs(), "list designs");
+        }
+        try {
+            return Designs.ofClass(wanted, classpath);
+        } catch (DesignException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The design, or null if no option selects one. */
+    public @Nullable Design selected() {
+        return given() ? design() : null;
+    }
+
+    private Design compiled() {
+        if (name != null) {
+            throw new BadInput("--source or --linux with --design: expected one of them");
+        }
+        if (sources.isEmpty()) {
+            throw new BadInput(
+                    "--linux: found no --source, expected one; only check, replay and shrink take a whole tree");
+        }
+        try {
+            Design made =
+                    compiled != null ? compiled : SourceDesign.of(new SourceDesign.Request(sources, linux, patch));
+
+            compiled = made;
+            return made;
+        } catch (SourceException e) {
+            throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
+        }
+    }
+
+    /** The tree to build as a whole kernel, or null. */
+    public @Nullable Path tree() {
+        return sources.isEmpty() ? linux : null;
+    }
+
+    public @Nullable Path patch() {
+        return patch;
+    }
+
+    public @Nullable Remote on(@Nullable Cluster cluster) {
+        return cluster == null ? null : new Remote(cluster, named());
+    }
+}

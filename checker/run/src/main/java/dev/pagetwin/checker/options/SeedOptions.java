@@ -1,0 +1,23 @@
+package dev.pagetwin.checker.options;
+
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The random seed option. */
+public final class SeedOptions {
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            converter = Converters.Seed.class,
+            description = "Random seed. Default: 0. On a whole kernel the default is a new seed and the cached corpus; "
+                    + "with --seed the corpus starts empty.")
+    private @Nullable Long seed;
+
+    public long seed() {
+        return seedOr(0);
+    }
+
+    public long seedOr(long fallback) {
+        return seed == null ? fallback : seed;
+    }
+}

@@ -1,0 +1,55 @@
+package dev.pagetwin.impl.arch.mte.store;
+
+import org.eclipse.collections.impl.map.mutable.primitive.LongObjectHashMap;
+
+/** Saved tags as on arm64: a map with one buffer per page. */
+public final class MapTagStore implements SavedTagStore {
+    private final int tagBytes;
+    private final LongObjectHashMap<byte[]> records = new LongObjectHashMap<>();
+
+    /** @param tagBytes the size of a page's packed tags */
+    public MapTagStore(int tagBytes) {
+        this.tagBytes = tagBytes;
+    }
+
+    @Override
+    public boolean put(long key, byte[] packed) {
+        records.put(key, packed.clone());
+        return true;
+    }
+
+    @Override
+    public boolean get(long key, byte[] packedOut) {
+        byte[] record = records.get(key);
+        if (record == null) {
+            return false;
+        }
+        System.arraycopy(record, 0, packedOut, 0, tagBytes);
+        return true;
+    }
+
+    @Override
+    public void remove(long key) {
+        records.removeKey(key);
+    }
+
+    @Override
+    public void clear() {
+        records.clear();
+    }
+
+    @Override
+    public int size() {
+        return records.size();
+    }
+
+    @Override
+    public long bytes() {
+        return ArrayBytes.arraysOf(records) + size() * ArrayBytes.array(tagBytes, 1);
+    }
+
+    @Override
+    public long payloadBytes() {
+        return (long) size() * tagBytes;
+    }
+}

@@ -1,0 +1,55 @@
+package dev.pagetwin.impl.arch.mte.store;
+
+import java.util.function.LongPredicate;
+
+/**
+ * A store for saved tags. A record is the packed tags of one swapped-out page. Keys are non-negative, and adjacent
+ * slots have adjacent keys.
+ *
+ * <p>{@link #put}, {@link #read} and {@link #stage} may sleep, so they may allocate and do I/O. {@link #get} runs under
+ * the page table lock and {@link #remove} under the swap device lock. Neither may sleep or do I/O, and {@code get} must
+ * not allocate.
+ */
+public interface SavedTagStore {
+    /** Saves a copy of the tags, replacing any older ones. On failure, returns false and changes nothing. */
+    boolean put(long key, byte[] packed);
+
+    /** Reads the saved tags; returns false if they are not in memory. Never sleeps or allocates. */
+    boolean get(long key, byte[] packedOut);
+
+    /** Reads the saved tags, with I/O if needed; returns false if there are none. */
+    default boolean read(long key, byte[] packedOut) {
+        return get(key, packedOut);
+    }
+
+    /** The number of consecutive keys from {@code key} without saved tags, or 0 if unknown. */
+    default int absent(long key) {
+        return 0;
+    }
+
+    /**
+     * Prefetches saved tags before swap-in. {@link #get} must find them until {@link #unstage}, or until they are
+     * replaced.
+     */
+    default void stage(long key) {}
+
+    /** Releases prefetched tags, except for {@code needed} keys. Returns the number that remain. */
+    default int unstage(LongPredicate needed) {
+        return 0;
+    }
+
+    /** Frees the key's saved tags, if any. Never sleeps. */
+    void remove(long key);
+
+    /** Frees all saved tags. */
+    void clear();
+
+    /** The number of keys with saved tags. */
+    int size();
+
+    /** Total memory usage in bytes, including free space and the index. */
+    long bytes();
+
+    /** Bytes of saved tags in memory, excluding overhead. */
+    long payloadBytes();
+}

@@ -1,0 +1,31 @@
+package dev.pagetwin.spec;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Coverage and violations of a property: how often its premise held, and where the property failed. */
+public final class Checks {
+    private long reached;
+    private List<String> broken = List.of();
+
+    /** Records one check of the property; {@code where} holds the ids of the location. */
+    public void expect(boolean holds, Object... where) {
+        reached++;
+        if (!holds) {
+            broken = broken.isEmpty() ? new ArrayList<>() : broken;
+            broken.add(Stream.of(where).map(String::valueOf).collect(Collectors.joining(" ")));
+        }
+    }
+
+    /** How often the premise was met. */
+    public long reached() {
+        return reached;
+    }
+
+    /** The places where the property does not hold, in the order found; empty if it holds. */
+    public List<String> broken() {
+        return broken;
+    }
+}

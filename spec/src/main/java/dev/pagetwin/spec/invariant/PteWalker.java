@@ -1,0 +1,110 @@
+package dev.pagetwin.spec.invariant;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Content;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+
+/** Visits a machine's PTEs together with their expected content. */
+final class PteWalker {
+    private PteWalker() {}
+
+    /** Visitor for present PTEs. */
+    interface PresentVisitor {
+        void visit(MmId mm, Va va, Pte.Present entry, Content stored);
+    }
+
+    /** Visitor for zero page PTEs. */
+    interface ZeroVisitor {
+        void visit(MmId mm, Va va, Pte.Zero entry, Content stored);
+    }
+
+    /** Visitor for swap entries. */
+    interface SwapVisitor {
+        void visit(MmId mm, Va va, Pte.Swap entry, Content stored);
+    }
+
+    static void present(Machine m, PresentVisitor visitor) {
+        m.mms()
+                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                    if (pte instanceof Pte.Present entry) {
+                        visitor.visit(id, va, entry, m.stored(id, va));
+                    }
+                }));
+    }
+
+    static void zero(Machine m, ZeroVisitor visitor) {
+        m.mms()
+                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                    if (pte instanceof Pte.Zero entry) {
+                        visitor.visit(id, va, entry, m.stored(id, va));
+                    }
+                }));
+    }
+
+    /** Visitor for migration entries. */
+    interface MigrationVisitor {
+        void visit(MmId mm, Va va, Pte.Migration entry, Content stored);
+    }
+
+    /** Visitor for the content behind a non-present PTE or a shmem offset. */
+    interface NonPresentVisitor {
+        void visit(Object whose, Id at, Page back, Content stored);
+    }
+
+    static void swapped(Machine m, SwapVisitor visitor) {
+        m.mms()
+                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                    if (pte instanceof Pte.Swap entry) {
+                        visitor.visit(id, va, entry, m.stored(id, va));
+                    }
+                }));
+    }
+
+    static void migrating(Machine m, MigrationVisitor visitor) {
+        m.mms()
+                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
+                    if (pte instanceof Pte.Migration entry) {
+                        visitor.visit(id, va, entry, m.stored(id, va));
+                    }
+                }));
+    }
+
+    static void away(Machine m, NonPresentVisitor visitor) {
+        swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, comesBack(m, entry.slot()), stored));
+        migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.broughtBack(entry.page())), stored));
+        m.mms().forEach((id, mm) -> {
+            if (mm.call() instanceof Call.Installing fault) {
+                visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
+            }
+        });
+        m.file().entries().forEach((offset, entry) -> {
+            Content stored = m.file().ghost().at(offset);
+            if (entry instanceof FileEntry.Resident r) {
+                visitor.visit("somebody", offset, m.page(r.page()), stored);
+            } else if (entry instanceof FileEntry.Swapped s) {
+                visitor.visit("somebody", offset, comesBack(m, s.slot()), stored);
+            }
+        });
+    }
+
+    /** The result of a swap-in: the swap cache page with its tags restored, else the slot's content. */
+    private static Page comesBack(Machine m, SlotId id) {
+        Slot slot = m.slot(id);
+        var cached = m.cachedAt(id);
+        if (cached == null) {
+            return slot.due();
+        }
+        Page page = m.page(cached);
+        return page.tagged() || !slot.due().tagged()
+                ? page
+                : page.withTags(slot.due().tags());
+    }
+}
