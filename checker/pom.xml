@@ -22,8 +22,8 @@
     <module>report</module>
     <module>run</module>
     <module>linux</module>
-    <module>dev</module>
     <module>cli</module>
+    <module>dev</module>
   </modules>
 
   <build>
@@ -128,7 +128,7 @@
         <configuration>
           <!-- Most slow tests are single-threaded. -->
           <forkCount>2</forkCount>
-          <!-- In cli this starts the slowest test, ProofTest, first. -->
+          <!-- In dev this starts the slowest test, ProofTest, first. -->
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <!-- Silences the warning that ArchUnit has no logger. -->

@@ -2,7 +2,7 @@
 # changes.sh lines|fixes [TREE]: mutates the kernel's C in one place at a time and checks that pagetwin detects it.
 #   lines: one line of mteswap.c or contpte.c, twenty in all, which are checked as files (--source) for 25 s each.
 #   fixes: what fixes since 6.1 have brought is taken out again, and the tree is checked (--linux) for 2 minutes each.
-#   TREE: a kernel's, of 6.12. Without, for lines: what `pagetwin dev sources 6.12` has put into the cache.
+#   TREE: a kernel's, of 6.12. Without, for lines: what `pagetwin-dev sources 6.12` has put into the cache.
 #   PAGETWIN: the program. Without: checker/pagetwin.
 #   ONLY: words of the fixes that are to be tried. Without: all.
 # A change is a place and what happens there: see change.awk. The tree stays as it is. Seconds are those of the whole command.

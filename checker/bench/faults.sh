@@ -11,8 +11,8 @@ set -u
 kills=${1:-100}
 RANDOM=${2:-1}
 checker=$(cd "$(dirname "$0")/.." && pwd)
-jar=$checker/target/run/pagetwin.jar
-[[ -f "$jar" ]] || { echo "faults.sh: no $jar; build it with: checker/pagetwin --version" >&2; exit 2; }
+jar=$checker/dev/target/run/pagetwin.jar
+[[ -f "$jar" ]] || { echo "faults.sh: no $jar; build it with: checker/dev/pagetwin-dev --version" >&2; exit 2; }
 # A shell cannot take back that a signal is ignored, and what it starts would wait for ever.
 ignored=$(sed -n 's/^SigIgn:[[:space:]]*//p' "/proc/$BASHPID/status" 2>/dev/null)
 if (((0x${ignored:-0} >> 1) & 1)); then
@@ -75,7 +75,7 @@ left() { find "$1" -name '.*.tmp' 2>/dev/null | wc -l; }
 # Found soon, so that files are written all through the run.
 bugs=(adi-save-does-nothing adi-failed-unmap-leaks-tags adi-zap-leaks-tags allocation-ignores-priority)
 bug=${bugs[0]}
-hunt() { run dev hunt "${bugs[@]}" --seed "$1" --steps 50000 --out "$2"; }
+hunt() { run hunt "${bugs[@]}" --seed "$1" --steps 50000 --out "$2"; }
 mkdir -p root/counterexamples
 hunt 1 old >/dev/null && hunt 2 new >/dev/null || { echo "faults.sh: the bugs are not found" >&2; exit 70; }
 cp old/$bug.cex root/counterexamples
@@ -107,7 +107,7 @@ kill_hunt() {
     "of $((4 * kills)) files $news new, the others old; $strays stray files, none after the next run"
 }
 
-bless() { run dev hunt "${bugs[@]}" --seed 2 --steps 50000 --bless; }
+bless() { run hunt "${bugs[@]}" --seed 2 --steps 50000 --bless; }
 
 kill_bless() {
   local i ok=0 strays=0 at=root/counterexamples/adi file
@@ -220,8 +220,8 @@ signals() {
     case $((i / 2 % 4)) in
       0) what=(run check --preset tiny-sync --steps 100000000 --counterexamples root/counterexamples --html checked) ;;
       1) what=(run explore --preset small-mix --checkpoint saved --html checked) ;;
-      2) what=(run dev hunt --all --seed 1 --steps 50000 --out checked --html checked) ;;
-      3) what=(run dev large --memory 16m --steps 100000000) ;;
+      2) what=(run hunt --all --seed 1 --steps 50000 --out checked --html checked) ;;
+      3) what=(run large --memory 16m --steps 100000000) ;;
     esac
     hit $signal "$(((RANDOM * 32768 + RANDOM) % 8000000))" "${what[@]}"
     code=$?
@@ -262,7 +262,7 @@ expect() {
 
 bad_places() {
   local name=$1 at=$2 words=$3
-  expect "$name" "hunt --out" 2 "$words" run dev hunt $bug --seed 2 --steps 50000 --out "$at"
+  expect "$name" "hunt --out" 2 "$words" run hunt $bug --seed 2 --steps 50000 --out "$at"
   expect "$name" "check --junit-xml" 2 "$words" run check --preset tiny-sync --steps 2000 --counterexamples \
     root/counterexamples --junit-xml "$at/j.xml"
   expect "$name" "check --sarif" 2 "$words" run check --preset tiny-sync --steps 2000 --counterexamples \
@@ -307,7 +307,7 @@ narrow() {
   command -v script >/dev/null || { row "20 columns" "-" 0 0 "no script(1): skipped"; return; }
   local what code
   for what in "check --preset tiny-sync --steps 60000 --counterexamples root/counterexamples" \
-    "explore --preset tiny-swap --depth 9" "dev hunt $bug --seed 2 --steps 50000" "show old.cex" "help check"; do
+    "explore --preset tiny-swap --depth 9" "hunt $bug --seed 2 --steps 50000" "show old.cex" "help check"; do
     COLUMNS=20 script -qec "stty cols 20 rows 10; ${jvm[*]} -jar $jar $what" typescript >out 2>&1 </dev/null
     code=$?
     row "20 columns" "${what%% --*}" 1 \
@@ -318,8 +318,8 @@ narrow() {
 heap() {
   local what code
   options=(-Xmx256m)
-  for what in "check --preset tiny --steps 100000 --counterexamples root/counterexamples" "dev hunt $bug --seed 2 --steps 50000" \
-    "show old.cex --html x.html" "dev large --memory 64g --steps 1000" "dev large --memory 64m --steps 20000" \
+  for what in "check --preset tiny --steps 100000 --counterexamples root/counterexamples" "hunt $bug --seed 2 --steps 50000" \
+    "show old.cex --html x.html" "large --memory 64g --steps 1000" "large --memory 64m --steps 20000" \
     "explore --preset tiny-swap --depth 12"; do
     # shellcheck disable=SC2086 # words
     run $what >out 2>err

@@ -1,6 +1,6 @@
 #!/bin/bash
 # source.sh [TREE [ROUNDS]]: what it costs that a design is the kernel's own C, beside the same design in Java.
-#   TREE: a kernel's. Without: Linux 6.12's, which `pagetwin dev sources 6.12` has put into the cache.
+#   TREE: a kernel's. Without: Linux 6.12's, which `pagetwin-dev sources 6.12` has put into the cache.
 #   ROUNDS: how often each is run, by turns. Without: 3. The median counts.
 #   PAGETWIN: the program. Without: checker/pagetwin.
 # CPU seconds of whole processes, so that starting and compiling count for the C. Last, the time from nothing to a verdict.

@@ -30,28 +30,12 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-dev</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- ProofTest has javac run it. -->
-      <groupId>org.checkerframework</groupId>
-      <artifactId>checker</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Reads the pages that are written, and says what is not well-formed. -->

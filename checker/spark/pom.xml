@@ -83,6 +83,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- For the tests of hunt on a cluster, and ProofTest. -->
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-dev</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-dev</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.checkerframework</groupId>
       <artifactId>checker</artifactId>
       <scope>test</scope>

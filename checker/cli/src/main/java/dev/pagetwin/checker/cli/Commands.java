@@ -1,53 +1,44 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.dev.DevCommand;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.options.Pagetwin;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** The command table. */
-final class Commands {
-    private static final List<Class<?>> ALL = List.of(
-            CheckCommand.class,
-            ExploreCommand.class,
-            ReplayCommand.class,
-            ShrinkCommand.class,
-            ShowCommand.class,
-            ReviewCommand.class,
-            ListCommand.class,
-            SetupCommand.class,
-            HelpCommand.class,
-            DevCommand.class);
+/** A program's name and its command classes, in the order of its help. */
+public record Commands(String program, List<Class<?>> classes) {
+    /** The commands of {@code pagetwin}. */
+    public static final Commands USER = new Commands(
+            "pagetwin",
+            List.of(
+                    CheckCommand.class,
+                    ExploreCommand.class,
+                    ReplayCommand.class,
+                    ShrinkCommand.class,
+                    ShowCommand.class,
+                    ReviewCommand.class,
+                    ListCommand.class,
+                    SetupCommand.class,
+                    CompletionCommand.class,
+                    HelpCommand.class));
 
-    private Commands() {}
-
-    /** Registers only the requested command where possible, because each one costs start-up time. */
-    static void add(CommandLine program, String... args) {
-        for (Class<?> command : ALL) {
-            if (args.length > 0
-                    && name(command).equals(args[0])
-                    && command != HelpCommand.class
-                    && command != DevCommand.class) {
-                program.addSubcommand(command);
-                return;
-            }
-        }
-        ALL.forEach(program::addSubcommand);
+    /** Another program, which has more commands. */
+    public Commands with(String name, Class<?>... more) {
+        return new Commands(
+                name, Stream.concat(classes.stream(), Stream.of(more)).toList());
     }
 
-    /** Looks up a possibly nested command; no words mean the top-level command. */
-    static CommandLine find(Command asking, List<String> words) {
-        CommandLine found = asking.commandLine().getCommandSpec().root().commandLine();
-        for (String word : words) {
-            CommandLine next = found.getSubcommands().get(word);
-            if (next == null) {
-                List<String> names = List.copyOf(found.getSubcommands().keySet());
-                throw BadInput.unknown(asking.commandLine().getCommandName(), word, "a command", names, "help");
+    /** The parser for these arguments. It gets only the requested command where possible, as each costs start-up time. */
+    public CommandLine parser(Pagetwin root, String... args) {
+        CommandLine parser = new CommandLine(root).setCommandName(program);
+        for (Class<?> command : classes) {
+            boolean needsAll = command == HelpCommand.class || command == CompletionCommand.class;
+            if (args.length > 0 && name(command).equals(args[0]) && !needsAll) {
+                return parser.addSubcommand(command);
             }
-            found = next;
         }
-        return found;
+        classes.forEach(parser::addSubcommand);
+        return parser;
     }
 
     private static String name(Class<?> command) {

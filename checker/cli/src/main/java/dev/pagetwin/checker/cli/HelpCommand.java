@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.options.Command;
+import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
@@ -13,14 +15,21 @@ import picocli.CommandLine.Parameters;
         header = "Show a command's options and examples.",
         description = "Without a command, lists the commands.",
         helpCommand = true,
-        footer = {"", "Examples:", "  pagetwin help check", "  pagetwin help dev hunt"})
+        footer = {"", "Example:", "  pagetwin help check"})
 final class HelpCommand extends Command {
-    @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "The command to describe.")
-    private List<String> words = new ArrayList<>();
+    @Parameters(paramLabel = "COMMAND", arity = "0..1", description = "The command to describe.")
+    private @Nullable String name;
 
     @Override
     public Integer call() {
-        Commands.find(this, words).usage(out());
+        CommandLine program = commandLine().getCommandSpec().root().commandLine();
+        Map<String, CommandLine> commands = program.getSubcommands();
+        String wanted = name;
+        CommandLine found = wanted == null ? program : commands.get(wanted);
+        if (found == null) {
+            throw BadInput.unknown("help", String.valueOf(wanted), "a command", List.copyOf(commands.keySet()), "help");
+        }
+        found.usage(out());
         return ExitCode.PASS;
     }
 }

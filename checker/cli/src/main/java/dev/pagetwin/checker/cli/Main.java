@@ -27,11 +27,16 @@ public final class Main {
 
     /** Runs a command and ends the program with its exit code. */
     public static void main(String[] args) {
+        runAndExit(Commands.USER, args);
+    }
+
+    /** Runs one of these commands on the standard streams, and exits with its exit code. */
+    public static void runAndExit(Commands commands, String[] args) {
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
         interrupt.listen();
         CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
-        int code = run(writer(results), err, interrupt, args);
+        int code = run(commands, writer(results), err, interrupt, args);
         String fault = results.fault();
         if (fault != null) {
             err.println("pagetwin: " + fault);
@@ -44,15 +49,11 @@ public final class Main {
         return new PrintWriter(new OutputStreamWriter(to, StandardCharsets.UTF_8), false);
     }
 
-    /** Runs a command; its exit code. */
-    static int run(PrintWriter out, PrintWriter err, String... args) {
-        return run(out, err, new Interrupt(err), args);
-    }
-
     /** Runs a command that can be interrupted; its exit code. */
-    static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
+    static int run(Commands commands, PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
         Pagetwin root = new Pagetwin(interrupt);
-        CommandLine line = commandLine(root, args).setOut(out).setErr(err);
+        CommandLine line =
+                configured(commands.parser(root, args), root).setOut(out).setErr(err);
         try {
             int code = line.execute(args);
             root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
@@ -66,9 +67,7 @@ public final class Main {
         }
     }
 
-    private static CommandLine commandLine(Pagetwin root, String... words) {
-        CommandLine line = new CommandLine(root);
-        Commands.add(line, words);
+    private static CommandLine configured(CommandLine line, Pagetwin root) {
         line.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
         line.setUsageHelpWidth(Wrap.WIDTH);
         line.setParameterExceptionHandler((e, args) -> badUsage(e));

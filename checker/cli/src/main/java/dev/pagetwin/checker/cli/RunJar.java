@@ -28,12 +28,12 @@ final class RunJar {
 
     private RunJar() {}
 
-    /** Arguments: the output jar, then the input jars, whose Class-Path entries are included too. */
+    /** Arguments: the output jar, its main class, then the input jars, whose Class-Path entries are included too. */
     public static void main(String[] args) throws IOException {
         RunJar jar = new RunJar();
         List<Path> all = new ArrayList<>();
         Attributes own = new Attributes();
-        for (int i = 1; i < args.length; i++) {
+        for (int i = 2; i < args.length; i++) {
             all.add(Path.of(args[i]));
             try (JarFile opened = new JarFile(args[i])) {
                 Manifest manifest = opened.getManifest();
@@ -47,7 +47,7 @@ final class RunJar {
         for (Path path : all.stream().distinct().filter(Files::isRegularFile).toList()) {
             jar.add(path);
         }
-        jar.write(Path.of(args[0]), String.valueOf(own.getValue(Attributes.Name.IMPLEMENTATION_VERSION)));
+        jar.write(Path.of(args[0]), args[1], String.valueOf(own.getValue(Attributes.Name.IMPLEMENTATION_VERSION)));
     }
 
     private void add(Path path) throws IOException {
@@ -76,11 +76,11 @@ final class RunJar {
         return both.toByteArray();
     }
 
-    private void write(Path target, String version) throws IOException {
+    private void write(Path target, String mainClass, String version) throws IOException {
         Manifest manifest = new Manifest();
         Attributes about = manifest.getMainAttributes();
         about.put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        about.put(Attributes.Name.MAIN_CLASS, Main.class.getName());
+        about.put(Attributes.Name.MAIN_CLASS, mainClass);
         about.put(Attributes.Name.MULTI_RELEASE, "true");
         about.put(Attributes.Name.IMPLEMENTATION_VERSION, version);
         about.put(new Attributes.Name("Enable-Native-Access"), "ALL-UNNAMED");

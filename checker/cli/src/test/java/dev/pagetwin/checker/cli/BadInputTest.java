@@ -26,7 +26,7 @@ class BadInputTest {
 
     /** Every message about an option ends with where to read on. */
     private static void usage(String args, String said) {
-        String command = "pagetwin " + args.replaceFirst("^((dev )?\\w+).*", "$1");
+        String command = "pagetwin " + args.replaceFirst("^(\\w+).*", "$1");
         bad(command + ": " + said + "; see " + command + " --help", (Object[]) args.split(" "));
     }
 
@@ -34,7 +34,7 @@ class BadInputTest {
     void timesStepsAndSeedsSayWhatTheyExpect() {
         String time = " is not a time (expected a number and ms, s, m or h, such as 30s or 2m)";
         usage("check --for x", "Invalid value for option '--for': 'x'" + time);
-        usage("dev hunt --all --for 0s", "Invalid value for option '--for': '0s'" + time);
+        usage("check --for 0s", "Invalid value for option '--for': '0s'" + time);
         usage(
                 "check --steps -1",
                 "Invalid value for option '--steps': '-1' is not a number of steps "
@@ -47,30 +47,10 @@ class BadInputTest {
     @Test
     void otherOptionsSayWhatTheyExpect() {
         usage("check --for 1s --steps 1", "--for=TIME, --steps=N are mutually exclusive (specify only one)");
-        usage("dev hunt --all --compare x", "Invalid value for option '--compare': 'x' is not one of state, results");
         usage("check --bogus", "found '--bogus', expected an option");
         usage("check extra", "found 'extra', expected an option");
         usage("show", "Missing required parameter: 'FILE'");
         usage("replay", "Missing required parameter: 'FILE|DIR'");
-    }
-
-    @Test
-    void largeSaysWhatSizesItExpects() {
-        bad("pagetwin: --memory: found 8m, expected 16m to 64g", "dev", "large", "--memory", "8m");
-        bad("pagetwin: --memory: found 131072m, expected 16m to 64g", "dev", "large", "--memory", "128g");
-        bad(
-                "pagetwin: --swap: found 1024m, expected a 64th of the memory to as much",
-                "dev",
-                "large",
-                "--memory",
-                "64m",
-                "--swap",
-                "1g");
-        bad("pagetwin: --page 3k: unknown, expected 4k, 16k or 64k", "dev", "large", "--page", "3k");
-        usage(
-                "dev large --memory x",
-                "Invalid value for option '--memory': 'x' is not a size "
-                        + "(expected a number and m or g, such as 500m or 4g)");
     }
 
     @Test
@@ -109,18 +89,6 @@ class BadInputTest {
                 "pagetwin: help: found 'setpu', expected a command; did you mean setup? see pagetwin help",
                 "help",
                 "setpu");
-    }
-
-    @Test
-    void unknownBug() {
-        bad("pagetwin: hunt: found 'nope', expected a seeded bug; see pagetwin list bugs", "dev", "hunt", "nope");
-    }
-
-    @Test
-    void bugsAndAllExcludeEachOther() {
-        String line = "pagetwin: hunt: expected the names of bugs, or --all; see pagetwin list bugs";
-        bad(line, "dev", "hunt");
-        bad(line, "dev", "hunt", "--all", BUG);
     }
 
     @Test
@@ -179,7 +147,6 @@ class BadInputTest {
         Path out = file.resolve("out");
         String line = "pagetwin: " + out + ": cannot be written to, " + file + " is not a directory";
         bad(line, "check", "--counterexamples", temp, "--out", out);
-        bad(line, "dev", "hunt", BUG, "--out", out);
     }
 
     @Test
@@ -231,12 +198,12 @@ class BadInputTest {
 
     @Test
     void traceIsThereForWhoAsks() {
-        assertThat(Ran.of("dev", "hunt", "nope", "--trace").err()).contains("at dev.pagetwin.checker.dev.HuntCommand");
+        assertThat(Ran.of("help", "nope", "--trace").err()).contains("at dev.pagetwin.checker.cli.HelpCommand");
     }
 
     @Test
     void linesStayLines() {
-        assertThat(Ran.of("dev", "hunt", "a\nb\u001b[31m\u202ec").err())
+        assertThat(Ran.of("help", "a\nb\u001b[31m\u202ec").err())
                 .hasLineCount(1)
                 .contains("'a b?[31m?c'");
     }

@@ -146,25 +146,6 @@ class CommandsTest {
         assertThat(ran.out()).contains("tags are saved where the design saves them");
     }
 
-    @Test
-    void huntIsTheSameTwice() throws IOException {
-        Object[] args = {
-            "dev", "hunt", FAST.get(0), FAST.get(1), "--seed", 3, "--steps", 50_000, "--json", "--out", temp
-        };
-        Ran ran = Ran.of(args);
-        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
-        String file = Files.readString(temp.resolve(FAST.get(0) + ".cex"));
-        assertThat(timeless(Ran.of(args))).isEqualTo(timeless(ran));
-        assertThat(temp.resolve(FAST.get(0) + ".cex")).hasContent(file);
-    }
-
-    @Test
-    void huntThatFindsNothingIsIncomplete() {
-        Ran ran = Ran.of("dev", "hunt", FAST.get(0), "--steps", 3, "--quiet");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -174,8 +155,6 @@ class CommandsTest {
                 "review tag-storage",
                 "explore --preset tiny-adi-pin",
                 "review tag-storage --policies --pages 32 --ratio 4 --ticks 5",
-                "dev blindspots --steps 5000",
-                "dev hunt unuse-forgets-restore --steps 50000"
             })
     void whatIsPrintedFitsATerminal(String command) {
         Ran ran = Ran.of((Object[]) command.split(" "));
@@ -289,14 +268,11 @@ class CommandsTest {
             strings = {
                 "check",
                 "replay",
-                "dev hunt",
                 "shrink",
                 "show",
                 "list",
                 "setup",
-                "dev tags",
-                "dev completion",
-                "dev man"
+                "completion",
             })
     void helpShowsAnExampleAndTheExitCodes(String command) {
         Ran ran = Ran.of((Object[]) (command + " --help").split(" "));
@@ -318,6 +294,15 @@ class CommandsTest {
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))
                 .containsExactly(
-                        "check", "explore", "replay", "shrink", "show", "review", "list", "setup", "help", "dev");
+                        "check",
+                        "explore",
+                        "replay",
+                        "shrink",
+                        "show",
+                        "review",
+                        "list",
+                        "setup",
+                        "completion",
+                        "help");
     }
 }

@@ -14,8 +14,6 @@ class EngineTest {
             value = {
                 "explore --engine spark | --engine spark: found no such engine on the class path; build it with: "
                         + "mvn -B -Pspark -DskipTests package",
-                "dev hunt --all --steps 5 --engine spark | --engine spark: found no such engine on the class path; build it with: "
-                        + "mvn -B -Pspark -DskipTests package",
                 "explore --engine flink | --engine flink: found an unknown engine, expected local or spark",
                 "explore --shards 3 | --shards: found --engine local, expected --engine spark",
                 "check --steps 5 --master local | --master: found --engine local, expected --engine spark",

@@ -2,16 +2,11 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -36,17 +31,7 @@ class InterruptTest {
 
     /** Asked before it has begun: the earliest moment there is. */
     private static Ran stopped(Object... arguments) {
-        List<String> args = new ArrayList<>();
-        for (Object argument : arguments) {
-            args.add(argument.toString());
-        }
-        args.add("--progress=none");
-        StringWriter out = new StringWriter();
-        PrintWriter err = new PrintWriter(new StringWriter());
-        Interrupt interrupt = new Interrupt(err);
-        interrupt.request();
-        int code = Main.run(new PrintWriter(out), err, interrupt, args.toArray(String[]::new));
-        return new Ran(code, out.toString(), "");
+        return Ran.by(Commands.USER, true, arguments);
     }
 
     @Test
@@ -97,13 +82,6 @@ class InterruptTest {
     }
 
     @Test
-    void aHuntTellsOfTheBugsDone() {
-        Ran ran = stopped("dev", "hunt", BUG, "--seed", "1");
-        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
-    }
-
-    @Test
     void aShrinkWritesWhatItHas() throws IOException {
         Path target = directory.resolve("shrunk");
         Ran ran = stopped("shrink", file, "--out", target);
@@ -115,11 +93,8 @@ class InterruptTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "dev large --memory 16m --steps 1000000",
                 "review adi",
                 "review tag-storage --policies",
-                "dev hunt --all --seeds 2",
-                "dev tags --pages 100 --rounds 1"
             })
     void everyLongCommandEndsSoon(String line) {
         long begun = System.nanoTime();

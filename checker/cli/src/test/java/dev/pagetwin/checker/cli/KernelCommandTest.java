@@ -68,11 +68,4 @@ class KernelCommandTest {
         Ran ran = Ran.of("list", "kernels", "--cache", directory);
         assertThat(ran.out()).isEqualTo("6.12  6.12.107-cloud-arm64  2.0 MB" + System.lineSeparator());
     }
-
-    @Test
-    void devAloneShowsWhatThereIs() {
-        Ran ran = Ran.of("dev");
-        assertThat(ran.err()).contains("inject", "sources");
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-    }
 }

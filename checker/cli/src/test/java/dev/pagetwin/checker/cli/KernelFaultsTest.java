@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.target.Output;
@@ -239,8 +239,8 @@ class KernelFaultsTest {
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
         Interrupt interrupt = new Interrupt(writer);
-        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
-                () -> Main.run(writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")));
+        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() ->
+                Main.run(Commands.USER, writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")));
         Path pids = cache.resolve("pids");
         while (!code.isDone()
                 && (!Files.exists(pids) || Files.readAllLines(pids).size() < 2)) {

@@ -38,9 +38,4 @@ final class KernelRunCommandsTest {
     void aFileThatIsNotThereIsRefusedBeforeAnythingBoots() {
         isOneLine(Ran.of("replay", "--kernel", "6.12", "nowhere.cex", "--cache", cache), "nowhere.cex", "no such file");
     }
-
-    @Test
-    void aDirectoryThatIsNoTreeIsNotJudged() {
-        isOneLine(Ran.of("dev", "sources", cache), "found none of mteswap.c", "expected a version");
-    }
 }

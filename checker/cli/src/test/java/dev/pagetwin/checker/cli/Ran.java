@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.bug.SeededBugs;
+import dev.pagetwin.checker.options.Interrupt;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -11,9 +12,14 @@ import java.util.List;
 import java.util.Objects;
 
 /** A command that was run here, in this process. */
-record Ran(int code, String out, String err) {
-    /** Runs a command. Progress is off, as a slow machine would print some. */
-    static Ran of(Object... arguments) {
+public record Ran(int code, String out, String err) {
+    /** Runs a command of pagetwin. */
+    public static Ran of(Object... arguments) {
+        return by(Commands.USER, false, arguments);
+    }
+
+    /** Runs a command, if so asked with an interrupt pending. Progress is off, as a slow machine would print some. */
+    public static Ran by(Commands program, boolean interrupted, Object... arguments) {
         List<String> args = new ArrayList<>();
         for (Object argument : arguments) {
             args.add(argument.toString());
@@ -21,17 +27,22 @@ record Ran(int code, String out, String err) {
         args.add("--progress=none");
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = Main.run(new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
+        Interrupt interrupt = new Interrupt(new PrintWriter(err));
+        if (interrupted) {
+            interrupt.request();
+        }
+        int code =
+                Main.run(program, new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
         return new Ran(code, out.toString(), err.toString());
     }
 
     /** What was printed, without breaks of lines and columns. */
-    String words() {
+    public String words() {
         return out.strip().replaceAll("\\s+", " ");
     }
 
     /** Copies the committed counterexamples of some bugs. */
-    static void committed(Path directory, String... bugs) throws IOException {
+    public static void committed(Path directory, String... bugs) throws IOException {
         for (String id : bugs) {
             Path file = Objects.requireNonNull(SeededBugs.named(id)).file();
             Files.copy(file, directory.resolve(file.getFileName()));

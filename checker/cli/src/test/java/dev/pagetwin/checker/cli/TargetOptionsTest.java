@@ -42,15 +42,14 @@ class TargetOptionsTest {
     /** The target does not exist, so a command that uses it must fail just as one that rejects it. */
     @TestFactory
     List<DynamicTest> noCommandIgnoresATargetOption() {
-        CommandLine root = new CommandLine(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
-        Commands.add(root);
+        CommandLine root = Commands.USER.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
         List<DynamicTest> tests = new ArrayList<>();
-        for (String command : commands(root).toList()) {
+        for (String command : root.getSubcommands().keySet()) {
             for (String mode : MODES.getOrDefault(command, List.of(""))) {
                 TARGET_OPTIONS.forEach(option -> tests.add(rejected(command + " " + mode, option, "nonexistent")));
             }
         }
-        assertThat(commands(root)).containsAll(MODES.keySet());
+        assertThat(root.getSubcommands().keySet()).containsAll(MODES.keySet());
         return tests;
     }
 
@@ -71,17 +70,7 @@ class TargetOptionsTest {
                 rejected("list bugs", "--preset", "tiny-swap"),
                 rejected("shrink a.cex", "--baseline", "TEMP/known"),
                 rejected("check --steps 1 --resume TEMP", "--engine", "spark"),
-                rejected("shrink " + UNUSE + " --out TEMP", "--threads", "2"),
-                rejected("dev blindspots --steps 1", "--depth", "2"),
-                rejected("dev hunt " + UNUSE + " --seeds 1 --steps 1", "--shards", "2"),
-                rejected("dev oracle --list", "--bug", UNUSE));
-    }
-
-    private static Stream<String> commands(CommandLine parent) {
-        return parent.getSubcommands().values().stream()
-                .flatMap(command -> Stream.concat(
-                        Stream.of(command.getCommandSpec().qualifiedName().replaceFirst("pagetwin ", "")),
-                        commands(command)));
+                rejected("shrink " + UNUSE + " --out TEMP", "--threads", "2"));
     }
 
     private DynamicTest rejected(String command, String option, String value) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,52 +20,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What cannot be written costs nothing but the file, and no file is half-written. */
 class UnwrittenTest {
-    private static final String BUG = "adi-save-does-nothing";
-
     @TempDir
     private Path directory;
-
-    /** A directory that is not empty stands where the file should be, which only shows when it is written. */
-    private Path blocked(String name) throws IOException {
-        Files.createDirectories(directory.resolve(name).resolve("in-the-way"));
-        return directory;
-    }
 
     private List<String> temporaries() throws IOException {
         try (Stream<Path> all = Files.walk(directory)) {
             return all.map(Path::toString).filter(name -> name.endsWith(".tmp")).toList();
         }
-    }
-
-    @Test
-    void aCounterexampleThatCannotBeWrittenIsPrinted() throws IOException {
-        Ran ran = Ran.of("dev", "hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(ran.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
-        assertThat(ran.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
-        assertThat(temporaries()).isEmpty();
-    }
-
-    @Test
-    void theOtherOutputsAreWritten() throws IOException {
-        Path junit = directory.resolve("j.xml");
-        Ran ran = Ran.of(
-                "dev",
-                "hunt",
-                BUG,
-                "--seed",
-                "1",
-                "--steps",
-                "50000",
-                "--html",
-                blocked("index.html"),
-                "--junit-xml",
-                junit);
-        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(junit).content().contains("testsuite");
-        assertThat(ran.out()).contains("PASS: 1 of 1 bug found");
-        assertThat(ran.err().lines()).singleElement().asString().contains("index.html: cannot be written");
-        assertThat(temporaries()).isEmpty();
     }
 
     private static OutputStream failing(String message) {
@@ -80,7 +42,8 @@ class UnwrittenTest {
         CheckedOutput results = new CheckedOutput(failing(message));
         PrintWriter out = new PrintWriter(results, false, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(new StringWriter());
-        assertThat(Main.run(out, err, "list", "bugs")).isEqualTo(ExitCode.PASS);
+        assertThat(Main.run(Commands.USER, out, err, new Interrupt(err), "list", "bugs"))
+                .isEqualTo(ExitCode.PASS);
         return results;
     }
 

@@ -4,17 +4,17 @@ import java.util.List;
 
 /**
  * The biases of random testing, each with the check that compensates for it. The figures come from {@link Generator}
- * and {@link Weights}. {@code pagetwin dev blindspots} reports the resulting coverage gaps.
+ * and {@link Weights}. {@code pagetwin-dev blindspots} reports the resulting coverage gaps.
  */
 public final class Assumptions {
     /** All assumptions, in the order in which they affect a run. */
     public static final List<Assumption> ALL = List.of(
             new Assumption(
                     "A run starts with an empty address space and free memory, and has 20 to 250 steps; most are short.",
-                    "explore has no depth limit; dev large keeps one kernel running."),
+                    "explore has no depth limit; pagetwin-dev large keeps one kernel running."),
             new Assumption(
                     "Runs use only the preset's operations and arguments, within its small bounds.",
-                    "each code path has its own presets, small-mix has all paths; dev large uses a full-size kernel."),
+                    "each code path has its own presets, small-mix has all paths; pagetwin-dev large uses a full-size kernel."),
             new Assumption(
                     "Operation weights are fixed: steps that finish work are common, destructive steps are rare.",
                     "a third of the runs rarely finish calls, to favour races; explore takes every enabled step."),
@@ -39,10 +39,9 @@ public final class Assumptions {
                     "explore checks every rejection in every state."),
             new Assumption(
                     "Generation is not coverage-guided; each run is independent and can be replayed alone.",
-                    "dev blindspots measures coverage gaps against a coverage target."),
+                    "blindspots measures coverage gaps against a coverage target."),
             new Assumption(
-                    "Nothing else runs between two steps.",
-                    "dev large runs a background workload on the same kernel."));
+                    "Nothing else runs between two steps.", "large runs a background workload on the same kernel."));
 
     /**
      * One bias of random testing.

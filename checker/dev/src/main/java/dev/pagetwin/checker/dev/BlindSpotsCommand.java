@@ -26,7 +26,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev blindspots}. */
+/** {@code pagetwin-dev blindspots}. */
 @CommandLine.Command(
         name = "blindspots",
         header = "Report coverage gaps of the random search.",
@@ -35,8 +35,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
-            "  pagetwin dev blindspots",
-            "  pagetwin dev blindspots --steps 200000 --explore tiny-unuse --explore tiny-shmem"
+            "  pagetwin-dev blindspots",
+            "  pagetwin-dev blindspots --steps 200000 --explore tiny-unuse --explore tiny-shmem"
         })
 final class BlindSpotsCommand extends Command {
     @Option(

@@ -17,13 +17,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev coverage}. */
+/** {@code pagetwin-dev coverage}. */
 @CommandLine.Command(
         name = "coverage",
         header = "Measure the line coverage of the search on a kernel.",
         description =
                 "After each boot, prints the CPU seconds, and for each file of mm the lines that ran and that have code. The image must be one that --linux built, in the cache.",
-        footer = {"", "Example:", "  pagetwin dev coverage --kernel Image --seconds 60"})
+        footer = {"", "Example:", "  pagetwin-dev coverage --kernel Image --seconds 60"})
 final class CoverageCommand extends KernelBenchmark {
     @Option(names = "--unguided", description = "Run only new random programs.")
     private boolean unguided;

@@ -21,7 +21,6 @@ import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.options.SeedOptions;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.HuntReport;
-import dev.pagetwin.checker.report.LengthsReport;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.Failures;
@@ -51,7 +50,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin dev hunt}. */
+/** {@code pagetwin-dev hunt}. */
 @CommandLine.Command(
         name = "hunt",
         header = "Find seeded bugs by random search and shrink them.",
@@ -59,9 +58,9 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  pagetwin dev hunt --all --seed 1",
-            "  pagetwin dev hunt --all --seed 1 --seeds 5",
-            "  pagetwin dev hunt unuse-forgets-restore --out found"
+            "  pagetwin-dev hunt --all --seed 1",
+            "  pagetwin-dev hunt --all --seed 1 --seeds 5",
+            "  pagetwin-dev hunt unuse-forgets-restore --out found"
         })
 final class HuntCommand extends Command {
     private static final Duration USUAL = Duration.ofSeconds(60);

@@ -25,13 +25,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev inject}. */
+/** {@code pagetwin-dev inject}. */
 @CommandLine.Command(
         name = "inject",
         header = "Write a kernel image that loses tags at swapoff.",
         description =
                 "Copies a kernel without the call of arch_swap_restore in unuse_pte. CI checks that this bug is detected.",
-        footer = {"", "Example:", "  pagetwin dev inject --kernel 6.12 --out broken.Image"})
+        footer = {"", "Example:", "  pagetwin-dev inject --kernel 6.12 --out broken.Image"})
 final class InjectCommand extends Command {
     /** The image's header is padded to one segment; {@code _stext} follows. */
     private static final int STEXT_OFFSET = 0x10000;

@@ -3,6 +3,8 @@ package dev.pagetwin.checker.dev;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.pagetwin.checker.large.KernelSize;
+import dev.pagetwin.checker.large.LargeSearch;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.options.DesignOptions;
@@ -12,8 +14,6 @@ import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.search.Coverage;
-import dev.pagetwin.checker.search.large.KernelSize;
-import dev.pagetwin.checker.search.large.LargeSearch;
 import dev.pagetwin.checker.search.pair.PairModelSource;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
@@ -35,7 +35,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev large}. */
+/** {@code pagetwin-dev large}. */
 @CommandLine.Command(
         name = "large",
         header = "Test a design with gigabytes of memory.",
@@ -46,8 +46,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
-            "  pagetwin dev large --memory 1g --swap 256m --steps 1000000",
-            "  PAGETWIN_JAVA_OPTS=-Xmx15g pagetwin dev large --memory 64g --swap 16g --tagged --steps 50000000 --threads 2"
+            "  pagetwin-dev large --memory 1g --swap 256m --steps 1000000",
+            "  PAGETWIN_JAVA_OPTS=-Xmx15g pagetwin-dev large --memory 64g --swap 16g --tagged --steps 50000000 --threads 2"
         })
 final class LargeCommand extends Command {
     @Option(

@@ -1,6 +1,9 @@
 package dev.pagetwin.checker.dev;
 
+import dev.pagetwin.checker.cli.Commands;
 import dev.pagetwin.checker.options.Command;
+import dev.pagetwin.checker.options.Interrupt;
+import dev.pagetwin.checker.options.Pagetwin;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
@@ -9,12 +12,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.codegen.docgen.manpage.ManPageGenerator;
 
-/** {@code pagetwin dev man}. */
+/** {@code pagetwin-dev man}. */
 @CommandLine.Command(
         name = "man",
-        header = "Write the man pages as AsciiDoc.",
+        header = "Write pagetwin's man pages as AsciiDoc.",
         description = "Convert them with: asciidoctor -b manpage DIR/*.adoc",
-        footer = {"", "Example:", "  pagetwin dev man --out man"})
+        footer = {"", "Example:", "  pagetwin-dev man --out man"})
 final class ManCommand extends Command {
     @Option(names = "--out", paramLabel = "DIR", description = "Output directory. Default: man.")
     private Path out = Path.of("man");
@@ -29,7 +32,7 @@ final class ManCommand extends Command {
                     null,
                     new boolean[0],
                     true,
-                    commandLine().getCommandSpec().root());
+                    Commands.USER.parser(new Pagetwin(new Interrupt(err()))).getCommandSpec());
         } catch (IOException e) {
             throw new BadInput(out + ": cannot be written, " + Output.reason(e));
         }

@@ -37,7 +37,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev oracle}. Files are named by the bugs that they show. */
+/** {@code pagetwin-dev oracle}. Files are named by the bugs that they show. */
 @CommandLine.Command(
         name = "oracle",
         header = "Measure which bugs each check of the oracle detects.",
@@ -46,8 +46,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
-            "  pagetwin dev oracle",
-            "  pagetwin dev oracle --without page-tags --without ProgramReadsItsTags"
+            "  pagetwin-dev oracle",
+            "  pagetwin-dev oracle --without page-tags --without ProgramReadsItsTags"
         })
 final class OracleCommand extends Command {
     @Option(names = "--list", description = "List the parts, and nothing else.")
@@ -117,7 +117,7 @@ final class OracleCommand extends Command {
             List<String> meant = OracleChecks.meant(word);
             if (meant.isEmpty()) {
                 throw new BadInput("--without " + word
-                        + ": unknown, expected a part of the oracle; see pagetwin dev oracle --list");
+                        + ": unknown, expected a part of the oracle; see pagetwin-dev oracle --list");
             }
             off.addAll(meant);
         }

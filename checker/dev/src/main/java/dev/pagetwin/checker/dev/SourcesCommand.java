@@ -37,13 +37,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin dev sources}. */
+/** {@code pagetwin-dev sources}. */
 @CommandLine.Command(
         name = "sources",
         header = "Test the supported C files of several kernel versions.",
         description = "Runs the random tests of check --source on each file. Sources come from Debian's signed "
                 + "packages and are cached.",
-        footer = {"", "Examples:", "  pagetwin dev sources", "  pagetwin dev sources 6.12 ~/linux --for 1m --out found"
+        footer = {"", "Examples:", "  pagetwin-dev sources", "  pagetwin-dev sources 6.12 ~/linux --for 1m --out found"
         })
 final class SourcesCommand extends Command {
     private static final Duration USUAL = Duration.ofSeconds(10);
@@ -94,12 +94,12 @@ final class SourcesCommand extends Command {
             try {
                 Path tree = kernel.matches("newest|\\d+\\.\\d+") ? trees.tree(kernel) : Path.of(kernel);
                 if (FILES.values().stream().noneMatch(files -> Files.exists(tree.resolve(files.get(0))))) {
-                    throw new BadInput("dev sources: " + kernel + ": found none of " + String.join(", ", FILES.keySet())
+                    throw new BadInput("sources: " + kernel + ": found none of " + String.join(", ", FILES.keySet())
                             + ", expected a version such as 6.12, newest, or the directory of a kernel's tree");
                 }
                 FILES.forEach((name, files) -> judge(kernel, name, tree, files));
             } catch (SetupException e) {
-                throw new BadInput("dev sources: " + e.getMessage());
+                throw new BadInput("sources: " + e.getMessage());
             }
         }
         if (stop().requested() || holds && untested) {
@@ -113,7 +113,7 @@ final class SourcesCommand extends Command {
         if (stop().requested() || !Files.exists(sources.get(0))) {
             return;
         }
-        try (ProgressReporter meter = meter("dev sources")) {
+        try (ProgressReporter meter = meter("sources")) {
             SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
             List<Counterexample> found = found(design, kernel + ", " + name, meter);
             holds &= found.isEmpty();

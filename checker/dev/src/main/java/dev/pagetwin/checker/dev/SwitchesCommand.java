@@ -37,13 +37,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev switches}. */
+/** {@code pagetwin-dev switches}. */
 @CommandLine.Command(
         name = "switches",
         header = "Search for the bugs that a kernel has behind switches.",
         description =
                 "The boot parameter seeded_bug=LIST turns them on; see checker/bench/kernel. A bug is found if a program fails with its switch alone and passes with none. Prints its number, the CPU seconds of search with it on, and the failure.",
-        footer = {"", "Example:", "  pagetwin dev switches --kernel Image --switches 1,2,3"})
+        footer = {"", "Example:", "  pagetwin-dev switches --kernel Image --switches 1,2,3"})
 final class SwitchesCommand extends KernelBenchmark {
     @Option(names = "--switches", paramLabel = "N", split = ",", description = "The bugs to search for.")
     private List<Integer> switches = new ArrayList<>();

@@ -18,14 +18,14 @@ import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin dev tags}. */
+/** {@code pagetwin-dev tags}. */
 @CommandLine.Command(
         name = "tags",
         header = "Benchmark the stores for saved tags.",
         description = "Reports bytes per page, index included, and median save and restore times for each store "
                 + "and tag distribution. The spilling store keeps a quarter of the tags in memory. map and "
                 + "probed are baselines with one buffer per page.",
-        footer = {"", "Example:", "  pagetwin dev tags --pages 20000 --seed 1"})
+        footer = {"", "Example:", "  pagetwin-dev tags --pages 20000 --seed 1"})
 final class TagsCommand extends Command {
     @Option(
             names = "--seed",

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.OpText;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.checker.twin.Divergence;
@@ -69,14 +70,14 @@ public final class CexText {
                 String.join(
                                 ", ",
                                 List.of(
-                                        CheckReport.words(b.mms(), "address space") + " of "
-                                                + CheckReport.words(b.vas(), "page"),
-                                        CheckReport.words(b.pages(), "page frame"),
-                                        CheckReport.words(b.slots(), "swap slot")
+                                        Phrases.count(b.mms(), "address space") + " of "
+                                                + Phrases.count(b.vas(), "page"),
+                                        Phrases.count(b.pages(), "page frame"),
+                                        Phrases.count(b.slots(), "swap slot")
                                                 + (b.devices() == 1 ? "" : " in " + b.devices() + " swap devices"),
-                                        CheckReport.words(b.granules(), "granule") + " per page",
-                                        CheckReport.words(b.tags(), "tag value"),
-                                        CheckReport.words(b.data(), "data value")))
+                                        Phrases.count(b.granules(), "granule") + " per page",
+                                        Phrases.count(b.tags(), "tag value"),
+                                        Phrases.count(b.data(), "data value")))
                         + file(b)
                         + (b.cont() == 0 ? "" : ", contpte blocks of " + b.cont() + " PTEs") + " (preset "
                         + cex.preset() + ")");
@@ -93,7 +94,7 @@ public final class CexText {
     }
 
     private static String file(Bounds b) {
-        return b.offsets() == 0 ? "" : ", a shared file of " + CheckReport.words(b.offsets(), "page");
+        return b.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(b.offsets(), "page");
     }
 
     private static String profile(Profile profile) {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
@@ -14,7 +15,6 @@ import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -94,8 +94,8 @@ public record CheckReport(
     private String holds() {
         String bugs = replayed.skipped() != null
                 ? "counterexamples not replayed"
-                : replayed.onTarget() ? replayed.counts() : words(replayed.caught(), "bug") + " caught";
-        return words(coverage.steps(), "random step") + " in " + words(presets.size(), "preset")
+                : replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
+        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presets.size(), "preset")
                 + " without a divergence, " + bugs;
     }
 
@@ -111,8 +111,8 @@ public record CheckReport(
             reasons.add(
                     0,
                     replayed.onTarget()
-                            ? design + " fails " + words(lost, "replayed counterexample")
-                            : words(lost, "counterexample")
+                            ? design + " fails " + Phrases.count(lost, "replayed counterexample")
+                            : Phrases.count(lost, "counterexample")
                                     + (lost == 1 ? " does not reproduce" : " do not reproduce"));
         }
         if (interrupted) {
@@ -123,8 +123,8 @@ public record CheckReport(
 
     private String incomplete() {
         if (interrupted) {
-            return "interrupted after " + words(replayed.files(), "counterexample") + " and "
-                    + words(coverage.steps(), "random step") + ", no divergence so far";
+            return "interrupted after " + Phrases.count(replayed.files(), "counterexample") + " and "
+                    + Phrases.count(coverage.steps(), "random step") + ", no divergence so far";
         }
         List<String> reasons = new ArrayList<>(untested);
         List<String> never = neverReached();
@@ -200,11 +200,6 @@ public record CheckReport(
         return premises.getOrDefault(property, 0L);
     }
 
-    /** A count and a noun, in the plural if needed. */
-    static String words(long n, String thing) {
-        return String.format(Locale.ROOT, "%,d %s%s", n, thing, n == 1 ? "" : "s");
-    }
-
     /** One result per preset that did not fail, and one for coverage. */
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
@@ -212,7 +207,7 @@ public record CheckReport(
             if (divergence == null || !divergence.preset().equals(row.name())) {
                 tests.add(
                         row.steps() > 0
-                                ? TestResult.of(row.name(), Verdict.PASS, words(row.steps(), "random step"))
+                                ? TestResult.of(row.name(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
                                 : TestResult.of(row.name(), Verdict.SKIP, "the run ended before this preset"));
             }
         }

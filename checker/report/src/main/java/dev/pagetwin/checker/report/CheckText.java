@@ -2,6 +2,7 @@ package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.RaceCoverage;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.OpKind;
@@ -58,8 +59,8 @@ public final class CheckText {
         say(
                 "compared",
                 "the design " + report.design() + " with the specification, step by step: "
-                        + CheckReport.words(report.coverage().steps(), "random step") + " in "
-                        + CheckReport.words(presets, "small model") + " (presets), seed " + report.seed()
+                        + Phrases.count(report.coverage().steps(), "random step") + " in "
+                        + Phrases.count(presets, "small model") + " (presets), seed " + report.seed()
                         + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
         if (report.divergence() == null) {
             say(
@@ -140,7 +141,7 @@ public final class CheckText {
                 skipped != null
                         ? "SKIP: " + skipped
                         : replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
-                                + CheckReport.words(replayed.files(), "counterexample"));
+                                + Phrases.count(replayed.files(), "counterexample"));
     }
 
     private void say(String heading, List<String> what) {

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +65,7 @@ public record ExploreReport(
         long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
         return switch (verdict()) {
             case PASS, REPRODUCED ->
-                "all of " + CheckReport.words(states, "state") + " in " + CheckReport.words(rows.size(), "preset")
+                "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                         + ", no divergence";
             case FAIL -> diverges();
             case INCONCLUSIVE, SKIP -> String.join("; ", limits());
@@ -74,7 +75,7 @@ public record ExploreReport(
     private String diverges() {
         ExplorationResult last = rows.get(rows.size() - 1);
         List<?> ops = last.failing();
-        String steps = CheckReport.words(ops == null ? 0 : ops.size(), "step");
+        String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
         Counterexample cex = found;
         return where + (cex == null ? "" : ", " + cex.divergence().summary()) + (file == null ? "" : "; see " + file);
@@ -155,7 +156,7 @@ public record ExploreReport(
         rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
         if (!left.isEmpty()) {
             tests.add(TestResult.of(
-                    "search", Verdict.INCONCLUSIVE, "interrupted before " + CheckReport.words(left.size(), "preset")));
+                    "search", Verdict.INCONCLUSIVE, "interrupted before " + Phrases.count(left.size(), "preset")));
         }
         return tests;
     }
@@ -170,14 +171,13 @@ public record ExploreReport(
             gaps.add(limit(row));
         }
         if (row.unwanted() > 0) {
-            gaps.add(CheckReport.words(row.unwanted(), "divergence") + " of another kind");
+            gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
         }
         if (!claimed(row).isEmpty()) {
             gaps.add("enabled but never run: " + String.join(", ", claimed(row)));
         }
         return gaps.isEmpty()
-                ? TestResult.of(
-                        name, Verdict.PASS, CheckReport.words(row.outcome().distinct(), "state"))
+                ? TestResult.of(name, Verdict.PASS, Phrases.count(row.outcome().distinct(), "state"))
                 : TestResult.of(name, Verdict.INCONCLUSIVE, name + ", " + String.join("; ", gaps));
     }
 }

@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Hunt;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Divergence;
 import java.util.ArrayList;
@@ -74,8 +75,8 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                 .filter(row -> row.caught().counterexample() != null)
                 .count();
         String verdict = all() ? "PASS: " : "INCONCLUSIVE: ";
-        String all = CheckReport.words(rows.size() + left.size(), "bug");
-        String hunted = left.isEmpty() ? "" : ", interrupted before " + CheckReport.words(left.size(), "bug");
+        String all = Phrases.count(rows.size() + left.size(), "bug");
+        String hunted = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
         return verdict + found + " of " + all + " found" + hunted;
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.report;
 
 import dev.pagetwin.checker.search.longrun.LongRun;
+import dev.pagetwin.checker.text.Phrases;
 import java.util.List;
 import java.util.Locale;
 
@@ -18,8 +19,8 @@ public final class LongRunText {
                 Locale.ROOT,
                 "a long run: %s in %s, %s; %,d coverage points reached; heap in use %,d MiB at the start, %,d MiB at "
                         + "the end, %,d MiB at most",
-                CheckReport.words(run.coverage().steps(), "step"),
-                CheckReport.words(sessions.size(), "session"),
+                Phrases.count(run.coverage().steps(), "step"),
+                Phrases.count(sessions.size(), "session"),
                 time(run.nanos()),
                 LongRun.reached(run.coverage()),
                 first >> 20,

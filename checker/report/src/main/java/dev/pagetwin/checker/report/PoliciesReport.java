@@ -9,6 +9,7 @@ import dev.pagetwin.checker.review.policy.PolicyMeasurement;
 import dev.pagetwin.checker.review.policy.Size;
 import dev.pagetwin.checker.review.policy.Workload;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.Divergence;
 import java.util.ArrayList;
@@ -63,12 +64,12 @@ public record PoliciesReport(Comparison comparison) {
                         + "which one of them writes to a page, frees one, pins one, or exits and is replaced "
                         + "by another. All pages are of order 0 and movable; nothing is shared, swapped or reclaimed. "
                         + "Seed %d.",
-                CheckReport.words(size.pages(), "data page"),
-                CheckReport.words(size.tagPages(), "page"),
+                Phrases.count(size.pages(), "data page"),
+                Phrases.count(size.tagPages(), "page"),
                 size.block(),
                 size.ratio(),
                 Size.PROGRAMS,
-                CheckReport.words(size.ticks(), "tick"),
+                Phrases.count(size.ticks(), "tick"),
                 comparison.seed());
     }
 

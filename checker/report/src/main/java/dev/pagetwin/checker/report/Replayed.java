@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.text.Phrases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ public record Replayed(
 
     /** How many files were replayed, failed and were skipped. */
     public String counts() {
-        return CheckReport.words(files, "counterexample") + " replayed, " + (files - held) + " failed, "
+        return Phrases.count(files, "counterexample") + " replayed, " + (files - held) + " failed, "
                 + skips.values().stream().mapToInt(Integer::intValue).sum() + " skipped";
     }
 

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.review.Answers.Answer;
 import dev.pagetwin.checker.review.Concern;
 import dev.pagetwin.checker.review.Review;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +138,7 @@ public record ReviewReport(
                 "%s fails %d of %s",
                 answers.get(0).design().name(),
                 holes,
-                CheckReport.words(answers.size(), "question"));
+                Phrases.count(answers.size(), "question"));
     }
 
     /** The report as JSON. */

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.dev.Dev;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
@@ -18,7 +19,7 @@ class SparkCommandsTest {
     private Path temp;
 
     private static void bad(String line, Object... args) {
-        Ran ran = Ran.of(args);
+        Ran ran = Dev.run(args);
         assertThat(ran.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
         assertThat(ran.out()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
@@ -54,7 +55,7 @@ class SparkCommandsTest {
     @Test
     void aCheckpointThatCannotBeMadeIsRefusedInOneLine() throws IOException {
         Path file = Files.writeString(temp.resolve("file"), "not a directory");
-        Ran ran = Ran.of(explore("--checkpoint", file.resolve("below")));
+        Ran ran = Dev.run(explore("--checkpoint", file.resolve("below")));
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err()).startsWith("pagetwin: --checkpoint " + file).hasLineCount(1);
         bad(
@@ -71,7 +72,6 @@ class SparkCommandsTest {
         bad("--conf x: expected KEY=VALUE", explore("--conf", "x"));
         bad(
                 "--engine spark: found no --steps, expected a number of them: how far a time goes depends on the machines",
-                "dev",
                 "hunt",
                 "--all",
                 "--engine",
@@ -87,9 +87,9 @@ class SparkCommandsTest {
 
     @Test
     void exploringSaysTheSameOfAnyNumberOfShards() {
-        Ran here = Ran.of("explore", "--preset", "tiny-adi-protect", "--json");
+        Ran here = Dev.run("explore", "--preset", "tiny-adi-protect", "--json");
         for (int shards : new int[] {1, 3, 64}) {
-            Ran there = Ran.of(explore("--json", "--shards", shards));
+            Ran there = Dev.run(explore("--json", "--shards", shards));
             assertThat(there.err()).isEmpty();
             assertThat(plain(there.out())).isEqualTo(plain(here.out()));
             assertThat(there.code()).isEqualTo(here.code());
@@ -100,20 +100,9 @@ class SparkCommandsTest {
     void aHuntWritesTheSameCounterexamples() throws IOException {
         Path here = Files.createDirectory(temp.resolve("here"));
         Path there = Files.createDirectory(temp.resolve("there"));
-        Ran.of(
-                "dev",
-                "hunt",
-                "unuse-forgets-restore",
-                "free-keeps-flag",
-                "--seed",
-                "1",
-                "--steps",
-                "50000",
-                "--out",
-                here);
+        Dev.run("hunt", "unuse-forgets-restore", "free-keeps-flag", "--seed", "1", "--steps", "50000", "--out", here);
         for (int shards : new int[] {1, 3}) {
-            Ran.of(
-                    "dev",
+            Dev.run(
                     "hunt",
                     "unuse-forgets-restore",
                     "free-keeps-flag",
@@ -150,9 +139,9 @@ class SparkCommandsTest {
                 "--out=" + temp,
                 "--counterexamples=" + caught);
         Ran here =
-                Ran.of(Stream.concat(check.stream(), Stream.of("--threads=2")).toArray());
+                Dev.run(Stream.concat(check.stream(), Stream.of("--threads=2")).toArray());
         assertThat(here.out()).contains("FAIL: WARNING in made_up");
-        assertThat(Ran.of(
+        assertThat(Dev.run(
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
                                 .toArray()))
                 .isEqualTo(here);
@@ -179,8 +168,8 @@ class SparkCommandsTest {
         Object[] spark = new Object[args.length + 4];
         System.arraycopy(args, 0, spark, 0, args.length);
         System.arraycopy(new Object[] {"--engine", "spark", "--shards", 3}, 0, spark, args.length, 4);
-        assertThat(plain(Ran.of(spark).out()))
-                .isEqualTo(plain(Ran.of(args).out()))
+        assertThat(plain(Dev.run(spark).out()))
+                .isEqualTo(plain(Dev.run(args).out()))
                 .contains("50001");
     }
 }

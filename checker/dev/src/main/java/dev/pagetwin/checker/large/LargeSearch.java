@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.search.large;
+package dev.pagetwin.checker.large;
 
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.Generator;

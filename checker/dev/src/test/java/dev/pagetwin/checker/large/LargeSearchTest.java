@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.search.large;
+package dev.pagetwin.checker.large;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.wasm.NeedsClang;
 import java.nio.file.Path;
@@ -19,13 +20,13 @@ class KernelFilesTest {
     private Path temp;
 
     private Ran files(String version) {
-        List<Object> arguments = new ArrayList<>(
-                List.of("dev", "sources", version, "--steps", 100_000, "--out", temp, "--allow-expired"));
+        List<Object> arguments =
+                new ArrayList<>(List.of("sources", version, "--steps", 100_000, "--out", temp, "--allow-expired"));
         String cache = System.getProperty("pagetwin.kernel.cache", "");
         if (!cache.isEmpty()) {
             arguments.addAll(List.of("--cache", cache));
         }
-        return Ran.of(arguments.toArray());
+        return Dev.run(arguments.toArray());
     }
 
     @Test

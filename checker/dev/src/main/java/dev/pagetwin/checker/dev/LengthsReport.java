@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.report;
+package dev.pagetwin.checker.dev;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonNull;
@@ -6,7 +6,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
+import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.checker.search.Hunt;
+import dev.pagetwin.checker.text.Phrases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -103,12 +107,12 @@ public record LengthsReport(List<Long> seeds, List<Row> rows, int left) {
                 Locale.ROOT,
                 "%s%s: %d of %s end at the proven length, %.1f%%; %d of %s from every seed, %d from at least one",
                 all() ? "PASS" : "INCONCLUSIVE",
-                left == 0 ? "" : ", interrupted before " + CheckReport.words(left, "bug"),
+                left == 0 ? "" : ", interrupted before " + Phrases.count(left, "bug"),
                 reached(),
-                CheckReport.words(runs(), "hunt"),
+                Phrases.count(runs(), "hunt"),
                 runs() == 0 ? 0 : 100.0 * reached() / runs(),
                 always,
-                CheckReport.words(proven().size(), "bug"),
+                Phrases.count(proven().size(), "bug"),
                 once);
     }
 

@@ -1,9 +1,10 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.List;
@@ -11,10 +12,10 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 
-/** {@code pagetwin dev tags}: what is held is the same on every machine; how long it takes is not asked. */
+/** {@code pagetwin-dev tags}: what is held is the same on every machine; how long it takes is not asked. */
 class TagsCommandTest {
     private static Ran tags(Object... more) {
-        return Ran.of(Stream.concat(Stream.of("dev", "tags", "--rounds", "1"), Stream.of(more))
+        return Dev.run(Stream.concat(Stream.of("tags", "--rounds", "1"), Stream.of(more))
                 .toArray());
     }
 

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.search.large;
+package dev.pagetwin.checker.large;
 
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.twin.Window;

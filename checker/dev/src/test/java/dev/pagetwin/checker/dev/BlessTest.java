@@ -1,7 +1,8 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
@@ -39,7 +40,7 @@ class BlessTest {
 
     /** What became of the file. */
     private static String bless(long seed) {
-        Ran ran = Ran.of("dev", "hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
+        Ran ran = Dev.run("hunt", BUG, "--bless", "--seed", seed, "--steps", 50_000);
         assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.PASS);
         String row = ran.out().lines().filter(line -> line.startsWith(BUG)).reduce("", (a, b) -> b);
         return row.replaceFirst(".*[a-z]  ", "");
@@ -74,7 +75,7 @@ class BlessTest {
     @Test
     void badFileIsNotOverwritten() throws IOException {
         Files.writeString(file, "mine\n");
-        Ran ran = Ran.of("dev", "hunt", BUG, "--bless");
+        Ran ran = Dev.run("hunt", BUG, "--bless");
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err()).startsWith("pagetwin: " + file + ":1:1: ").hasLineCount(1);
         assertThat(file).hasContent("mine\n");

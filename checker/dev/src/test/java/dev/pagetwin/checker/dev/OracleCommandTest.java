@@ -1,32 +1,33 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.twin.OracleChecks;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What pagetwin dev oracle says. */
+/** What pagetwin-dev oracle says. */
 class OracleCommandTest {
     private static final Path DIRECTORY = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
 
     private static Ran oracle(Object... args) {
-        return Ran.of(Stream.concat(Stream.of("dev", "oracle", "--counterexamples", DIRECTORY), Stream.of(args))
+        return Dev.run(Stream.concat(Stream.of("oracle", "--counterexamples", DIRECTORY), Stream.of(args))
                 .toArray());
     }
 
     @Test
     void everyPartIsListed() {
-        Ran ran = Ran.of("dev", "oracle", "--list");
+        Ran ran = Dev.run("oracle", "--list");
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);
         assertThat(ran.out()).contains("page-tags", "FlagAfterTags (monitor)", "NoLostTags (invariant)");
         JsonArray parts = JsonParser.parseString(
-                        Ran.of("dev", "oracle", "--list", "--json").out())
+                        Dev.run("oracle", "--list", "--json").out())
                 .getAsJsonArray();
         assertThat(parts).hasSize(OracleChecks.ALL.size());
     }

@@ -1,23 +1,24 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.search.Assumptions;
 import dev.pagetwin.checker.target.ExitCode;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** What pagetwin dev blindspots says. */
+/** What pagetwin-dev blindspots says. */
 class BlindSpotsCommandTest {
     private static final Object[] SMALL = {
-        "dev", "blindspots", "--preset", "tiny-reuse", "--steps", 300, "--explore", "tiny-reuse", "--depth", 6
+        "blindspots", "--preset", "tiny-reuse", "--steps", 300, "--explore", "tiny-reuse", "--depth", 6
     };
 
     @Test
     void whatIsReachedStandsBesideWhatCanBe() {
-        Ran ran = Ran.of(SMALL);
+        Ran ran = Dev.run(SMALL);
         assertThat(ran.err()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);
         assertThat(ran.out())
@@ -31,8 +32,8 @@ class BlindSpotsCommandTest {
     void theDocumentHasEveryCountAndIsTheSameTwice() {
         Object[] args = Arrays.copyOf(SMALL, SMALL.length + 1);
         args[SMALL.length] = "--json";
-        Ran ran = Ran.of(args);
-        assertThat(Ran.of(args).out()).isEqualTo(ran.out());
+        Ran ran = Dev.run(args);
+        assertThat(Dev.run(args).out()).isEqualTo(ran.out());
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
         assertThat(json.get("verdict").getAsString()).isEqualTo("pass");
         assertThat(json.getAsJsonArray("groups")).hasSize(3);
@@ -44,7 +45,7 @@ class BlindSpotsCommandTest {
 
     @Test
     void aPresetThatIsUnknownIsNamed() {
-        Ran ran = Ran.of("dev", "blindspots", "--explore", "nonsense", "--steps", 10);
+        Ran ran = Dev.run("blindspots", "--explore", "nonsense", "--steps", 10);
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err()).contains("found 'nonsense', expected a preset");
     }

@@ -1,14 +1,15 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.stop.Stop;
@@ -37,7 +38,7 @@ class StockKernelTest {
     private final KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
 
     private Ran run(int code, Object... arguments) {
-        Ran ran = Ran.of(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
+        Ran ran = Dev.run(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
                 .toArray());
         assertThat(ran.code()).as(ran.toString()).isEqualTo(code);
         return ran;
@@ -129,7 +130,7 @@ class StockKernelTest {
                 .contains("PASS: 2 PASS");
 
         Path image = temp.resolve("Image");
-        run(ExitCode.PASS, "dev", "inject", "--kernel=6.12", "--out", image);
+        run(ExitCode.PASS, "inject", "--kernel=6.12", "--out", image);
         Path modules = cache.kernel("6.12").modules();
         assertThat(run(ExitCode.FAIL, "replay", file, "unuse-forgets-restore", "--kernel", image, "--modules", modules)
                         .out())

@@ -1,35 +1,25 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** {@code pagetwin dev large}: all but times and the heap is the same on every machine. */
+/** {@code pagetwin-dev large}: all but times and the heap is the same on every machine. */
 class LargeCommandTest {
     private static final int STEPS = 30_000;
 
     private static Ran large(Object... more) {
         List<Object> args = new ArrayList<>(List.of(
-                "dev",
-                "large",
-                "--memory",
-                "16m",
-                "--steps",
-                STEPS,
-                "--round",
-                10_000,
-                "--call-every",
-                500,
-                "--seed",
-                3));
+                "large", "--memory", "16m", "--steps", STEPS, "--round", 10_000, "--call-every", 500, "--seed", 3));
         args.addAll(List.of(more));
-        return Ran.of(args.toArray());
+        return Dev.run(args.toArray());
     }
 
     private static JsonObject withoutTiming(Ran ran) {

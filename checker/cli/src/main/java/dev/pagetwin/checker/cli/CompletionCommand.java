@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.dev;
+package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
@@ -6,17 +6,17 @@ import dev.pagetwin.checker.target.ExitCode;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
-/** {@code pagetwin dev completion}. */
+/** {@code pagetwin completion}. */
 @CommandLine.Command(
         name = "completion",
         header = "Print the shell completion script.",
         description = "For bash, and for zsh after bashcompinit.",
-        footer = {"", "Examples:", "  pagetwin dev completion > pagetwin.bash", "  source <(pagetwin dev completion)"})
+        footer = {"", "Examples:", "  pagetwin completion > pagetwin.bash", "  source <(pagetwin completion)"})
 final class CompletionCommand extends Command {
     @Override
     public Integer call() {
-        String script = AutoComplete.bash(
-                "pagetwin", commandLine().getCommandSpec().root().commandLine());
+        CommandLine program = commandLine().getCommandSpec().root().commandLine();
+        String script = AutoComplete.bash(program.getCommandName(), program);
         // Where a file is taken, so is the name of a bug.
         out().print(script.replace(
                 "positionals=$( compgen -f -- \"${curr_word}\" )",

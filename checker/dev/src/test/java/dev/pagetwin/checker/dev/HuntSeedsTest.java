@@ -1,18 +1,18 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import org.junit.jupiter.api.Test;
 
-/** {@code pagetwin dev hunt --seeds}. */
+/** {@code pagetwin-dev hunt --seeds}. */
 class HuntSeedsTest {
     @Test
     void everySeedHasAColumnAndTheRatioIsSaid() {
-        Ran ran = Ran.of(
-                "dev", "hunt", "fork-keeps-write", "cow-forgets-tags", "--seed", 1, "--seeds", 2, "--steps", 50_000);
+        Ran ran = Dev.run("hunt", "fork-keeps-write", "cow-forgets-tags", "--seed", 1, "--seeds", 2, "--steps", 50_000);
         assertThat(ran.err()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);
         assertThat(ran.out())
@@ -27,7 +27,7 @@ class HuntSeedsTest {
 
     @Test
     void whatIsNotFoundIsNotReached() {
-        Ran ran = Ran.of("dev", "hunt", "fork-keeps-write", "--seeds", 2, "--steps", 1, "--json");
+        Ran ran = Dev.run("hunt", "fork-keeps-write", "--seeds", 2, "--steps", 1, "--json");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
         assertThat(json.get("verdict").getAsString()).isEqualTo("inconclusive");
@@ -40,13 +40,12 @@ class HuntSeedsTest {
 
     @Test
     void severalSeedsWriteNothing() {
-        Ran ran = Ran.of("dev", "hunt", "fork-keeps-write", "--seeds", 2, "--bless");
+        Ran ran = Dev.run("hunt", "fork-keeps-write", "--seeds", 2, "--bless");
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err().lines().toList())
                 .singleElement()
                 .asString()
                 .contains("--seeds: found --out, --bless or --compare too");
-        assertThat(Ran.of("dev", "hunt", "fork-keeps-write", "--seeds", 0).code())
-                .isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(Dev.run("hunt", "fork-keeps-write", "--seeds", 0).code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 }

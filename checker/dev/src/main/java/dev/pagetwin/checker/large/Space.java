@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.search.large;
+package dev.pagetwin.checker.large;
 
 /** An address space of the background workload: one VMA whose data and tags are a function of the page index. */
 final class Space {

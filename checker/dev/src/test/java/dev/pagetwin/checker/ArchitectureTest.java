@@ -39,7 +39,7 @@ class ArchitectureTest {
      * A root package holds what all below it use (Geometry), and beside it the façade, which uses all below it. So that
      * this is no cycle, each façade counts as a slice of its own.
      */
-    private static final String BACKGROUND = "dev.pagetwin.checker.search.large.Background";
+    private static final String BACKGROUND = "dev.pagetwin.checker.large.Background";
 
     private static final Set<String> FACADES = Set.of("dev.pagetwin.impl.Kernel", KERNEL_VIEW);
 
@@ -59,7 +59,7 @@ class ArchitectureTest {
     @Test
     void modulesDependOnlyOnThoseBelowThem() {
         var modules = Architectures.layeredArchitecture().consideringOnlyDependenciesInLayers();
-        for (String module : new String[] {"core", "models", "wasm", "kernel", "report", "run", "linux", "dev", "cli"}) {
+        for (String module : new String[] {"core", "models", "wasm", "kernel", "report", "run", "linux", "cli"}) {
             modules = modules.layer(module).definedBy(inModule(module));
         }
         modules.whereLayer("core")
@@ -76,7 +76,7 @@ class ArchitectureTest {
                 .mayOnlyAccessLayers("core", "models", "wasm", "kernel", "report")
                 .whereLayer("linux")
                 .mayOnlyAccessLayers("core", "models", "kernel", "report", "run")
-                .whereLayer("dev")
+                .whereLayer("cli")
                 .mayOnlyAccessLayers("core", "models", "wasm", "kernel", "report", "run", "linux")
                 .check(HOUSE);
     }
@@ -89,7 +89,8 @@ class ArchitectureTest {
             for (Path sourceSet : directories(List.of(module.resolve("src")))) {
                 if (!sourceSet.endsWith("test")) {
                     packagesIn(sourceSet)
-                            .forEach(name -> modules.computeIfAbsent(name, key -> new TreeSet<>()).add(module.getFileName()));
+                            .forEach(name -> modules.computeIfAbsent(name, key -> new TreeSet<>())
+                                    .add(module.getFileName()));
                 }
             }
         }

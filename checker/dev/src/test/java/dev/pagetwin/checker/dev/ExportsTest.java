@@ -1,9 +1,11 @@
-package dev.pagetwin.checker.cli;
+package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.ForgetfulDesign;
+import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
 import java.io.StringReader;
@@ -32,8 +34,7 @@ class ExportsTest {
     private Path temp;
 
     private static Ran hunt(Path directory) {
-        return Ran.of(
-                "dev",
+        return Dev.run(
                 "hunt",
                 BUG,
                 "--seed",
@@ -83,7 +84,7 @@ class ExportsTest {
                 .contains("<a href=\"" + BUG + ".html\">", "PASS: 1 of 1 bug found");
         assertThat(Files.readString(hunted.resolve("pages").resolve(BUG + ".html")))
                 .contains("The run before shrinking", "It diverges at step 4");
-        assertThat(Ran.of("replay", file).code()).isEqualTo(ExitCode.PASS);
+        assertThat(Dev.run("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test
@@ -97,17 +98,17 @@ class ExportsTest {
     @Test
     void showWritesThePageOfAFile() throws IOException {
         Path page = temp.resolve("new/page.html");
-        Ran ran = Ran.of("show", file, "--html", page);
+        Ran ran = Dev.run("show", file, "--html", page);
         assertThat(ran).isEqualTo(new Ran(ExitCode.PASS, "written to " + page + System.lineSeparator(), ""));
         String text = Files.readString(page);
-        Ran.of("show", file, "--html", page, "--quiet");
+        Dev.run("show", file, "--html", page, "--quiet");
         assertThat(page).hasContent(text);
         assertThat(names(temp.resolve("new"))).containsExactly("page.html");
     }
 
     @Test
     void exploreWritesThePageOfTheShortest() throws IOException {
-        Ran ran = Ran.of(
+        Ran ran = Dev.run(
                 "explore",
                 "--bug",
                 BUG,
@@ -129,7 +130,7 @@ class ExportsTest {
     @Test
     void checkOfAWrongDesignWritesItsPageAndFails() throws Exception {
         Ran.committed(temp, "unuse-forgets-restore");
-        Ran ran = Ran.of(
+        Ran ran = Dev.run(
                 "check",
                 "--design",
                 ForgetfulDesign.class.getName(),
@@ -172,7 +173,7 @@ class ExportsTest {
         assertThat(suite.getAttribute("failures")).isEqualTo("0");
         Element test = (Element) suite.getElementsByTagName("testcase").item(0);
         assertThat(test.getAttribute("name")).isEqualTo(BUG);
-        Ran.of("dev", "hunt", "unuse-forgets-restore", "--steps", 3, "--junit-xml", temp.resolve("none.xml"));
+        Dev.run("hunt", "unuse-forgets-restore", "--steps", 3, "--junit-xml", temp.resolve("none.xml"));
         assertThat(temp.resolve("none.xml")).content().contains("errors=\"1\"", "not found in ");
     }
 
@@ -184,7 +185,7 @@ class ExportsTest {
         Files.writeString(temp.resolve("bad.cex"), "cex 2\n");
         Path xml = temp.resolve("out.xml");
         Path sarif = temp.resolve("out.sarif");
-        Ran ran = Ran.of(
+        Ran ran = Dev.run(
                 "replay",
                 file,
                 temp.resolve("other.cex"),
@@ -248,7 +249,7 @@ class ExportsTest {
     @Test
     void itfHasAStateAfterEachStepWithTheActionTaken() throws IOException {
         Path itf = temp.resolve("a.itf.json");
-        Ran.of("show", file, "--itf", itf, "--quiet");
+        Dev.run("show", file, "--itf", itf, "--quiet");
         JsonObject json = json(itf);
         assertThat(json.getAsJsonObject("#meta").get("format").getAsString()).isEqualTo("ITF");
         var states = json.getAsJsonArray("states");
@@ -278,7 +279,7 @@ class ExportsTest {
     void graphForksWhereTheSidesDisagree() throws Exception {
         Path dot = temp.resolve("a.dot");
         Path svg = temp.resolve("a.svg");
-        Ran.of("show", file, "--dot", dot, "--svg", svg, "--quiet");
+        Dev.run("show", file, "--dot", dot, "--svg", svg, "--quiet");
         // In the specification this bug's last step leads back to a state that has been.
         assertThat(dot).content().startsWith("digraph ").contains("s3 -> s1 [", "s3 -> impl [", "color=red");
         assertThat(xml(svg).getAttribute("role")).isEqualTo("img");
@@ -287,17 +288,17 @@ class ExportsTest {
 
     @Test
     void showJsonAndQuietSayLittle() {
-        assertThat(Ran.of("show", file, "--quiet").out().lines())
+        assertThat(Dev.run("show", file, "--quiet").out().lines())
                 .hasSize(1)
                 .first()
                 .asString()
                 .startsWith(BUG + " diverges at step 4: ");
-        assertThat(Ran.of("show", file).out()).doesNotContain("\u001b");
+        assertThat(Dev.run("show", file).out()).doesNotContain("\u001b");
     }
 
     @Test
     void shrinkTellsProgramsToo() {
-        Ran ran = Ran.of("shrink", file, "--out", temp.resolve("short"), "--json");
+        Ran ran = Dev.run("shrink", file, "--out", temp.resolve("short"), "--json");
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
         assertThat(json.get("before").getAsInt()).isEqualTo(json.get("after").getAsInt());
         assertThat(json.getAsJsonObject("counterexample").get("id").getAsString())
@@ -311,7 +312,6 @@ class ExportsTest {
         Path blocker = Files.writeString(temp.resolve("a"), "");
         bad(
                 blocker.resolve("x") + ": cannot be written to, " + blocker + " is not a directory",
-                "dev",
                 "hunt",
                 BUG,
                 "--html",
@@ -323,20 +323,12 @@ class ExportsTest {
                 blocker.resolve("x"));
         bad("--sarif " + temp + ": found a directory, expected the name of a file", "explore", "--sarif", temp);
         bad("--html " + temp + ": found a directory, expected the name of a file", "show", file, "--html", temp);
-        bad(
-                "--seeds: found --html or a report too, expected none of them",
-                "dev",
-                "hunt",
-                BUG,
-                "--seeds",
-                2,
-                "--html",
-                temp);
+        bad("--seeds: found --html or a report too, expected none of them", "hunt", BUG, "--seeds", 2, "--html", temp);
         assertThat(names(temp)).containsExactly("a");
     }
 
     private static void bad(String line, Object... args) {
-        assertThat(Ran.of(args))
+        assertThat(Dev.run(args))
                 .isEqualTo(new Ran(ExitCode.BAD_INPUT, "", "pagetwin: " + line + System.lineSeparator()));
     }
 
@@ -344,7 +336,7 @@ class ExportsTest {
 
     @Test
     void completionKnowsEveryCommand() {
-        Ran ran = Ran.of("dev", "completion");
+        Ran ran = Ran.of("completion");
         assertThat(ran.code()).isZero();
         assertThat(ran.out()).startsWith("#!").contains("complete -F", "check", "explore", "show", "--html");
     }
@@ -352,8 +344,8 @@ class ExportsTest {
     @Test
     void whereAFileIsTakenAShellCompletesNamesOfBugs() throws Exception {
         Path script = Files.writeString(
-                temp.resolve("completion"), Ran.of("dev", "completion").out());
-        for (String command : List.of("show", "replay", "shrink", "dev hunt")) {
+                temp.resolve("completion"), Ran.of("completion").out());
+        for (String command : List.of("show", "replay", "shrink")) {
             Process bash = new ProcessBuilder(
                             "bash",
                             "-c",
@@ -368,9 +360,9 @@ class ExportsTest {
 
     @Test
     void everyCommandHasAManualPage() throws IOException {
-        Ran ran = Ran.of("dev", "man", "--out", temp);
+        Ran ran = Dev.run("man", "--out", temp);
         assertThat(ran.code()).isZero();
-        assertThat(names(temp)).contains("pagetwin.adoc", "pagetwin-show.adoc", "pagetwin-dev-man.adoc");
+        assertThat(names(temp)).contains("pagetwin.adoc", "pagetwin-show.adoc").doesNotContain("pagetwin-hunt.adoc");
         assertThat(temp.resolve("pagetwin-check.adoc")).content().contains(":doctype: manpage", "--baseline");
     }
 }

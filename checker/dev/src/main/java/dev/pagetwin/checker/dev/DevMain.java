@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.dev;
+
+import dev.pagetwin.checker.cli.Commands;
+import dev.pagetwin.checker.cli.Main;
+
+/** The entry point of {@code pagetwin-dev}: pagetwin with the commands that test and measure pagetwin itself. */
+public final class DevMain {
+    static final Commands COMMANDS = Commands.USER.with(
+            "pagetwin-dev",
+            HuntCommand.class,
+            OracleCommand.class,
+            BlindSpotsCommand.class,
+            TagsCommand.class,
+            LargeCommand.class,
+            InjectCommand.class,
+            SwitchesCommand.class,
+            CoverageCommand.class,
+            SourcesCommand.class,
+            ManCommand.class);
+
+    private DevMain() {}
+
+    /** Runs a command and exits with its exit code. */
+    public static void main(String[] args) {
+        Main.runAndExit(COMMANDS, args);
+    }
+}

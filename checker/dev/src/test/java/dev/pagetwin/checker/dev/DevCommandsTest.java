@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.dev;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.pagetwin.checker.cli.Commands;
+import dev.pagetwin.checker.cli.Ran;
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.text.Wrap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+/** Help, bad input, interrupts and unwritable files of the maintainers' commands. */
+class DevCommandsTest {
+    private static final String BUG = "adi-save-does-nothing";
+
+    @TempDir
+    private Path directory;
+
+    private Object[] words(String line) {
+        return Stream.of(line.split(" "))
+                .map(word -> word.replace("BUG", BUG).replace("TEMP", directory.toString()))
+                .toArray();
+    }
+
+    static Stream<String> commands() {
+        return DevMain.COMMANDS.classes().stream()
+                .filter(command -> !Commands.USER.classes().contains(command))
+                .map(command -> command.getAnnotation(CommandLine.Command.class).name());
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void onlyPagetwinDevHasTheCommand(String command) {
+        assertThat(Ran.of(command).err()).contains("expected a command");
+        String help = Dev.run(command, "--help").out();
+        assertThat(help).contains("Example", "  pagetwin-dev " + command, "Exit codes:");
+        assertThat(help.lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+                    hunt | hunt: expected the names of bugs, or --all
+                    hunt --all BUG | hunt: expected the names of bugs, or --all
+                    hunt nope | hunt: found 'nope', expected a seeded bug
+                    hunt --all --compare x | 'x' is not one of state, results; see pagetwin-dev hunt --help
+                    hunt BUG --out /dev/null/out | /dev/null is not a directory
+                    hunt BUG --seeds 1 --steps 1 --shards 2 | --shards
+                    hunt --all --steps 5 --engine spark | found no such engine on the class path
+                    large --memory 8m | --memory: found 8m, expected 16m to 64g
+                    large --memory 128g | --memory: found 131072m, expected 16m to 64g
+                    large --memory 64m --swap 1g | --swap: found 1024m, expected a 64th of the memory to as much
+                    large --page 3k | --page 3k: unknown, expected 4k, 16k or 64k
+                    large --memory x | 'x' is not a size (expected a number and m or g, such as 500m or 4g)
+                    blindspots --steps 1 --depth 2 | --depth
+                    oracle --list --bug BUG | --bug
+                    sources TEMP | found none of mteswap.c
+                    """)
+    void badInputGetsOneLine(String line, String message) {
+        Ran ran = Dev.run(words(line));
+        assertThat(ran.err()).hasLineCount(1).contains(message);
+        assertThat(ran.out()).isEmpty();
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"blindspots --steps 5000", "hunt BUG --steps 50000"})
+    void outputFitsATerminal(String line) {
+        assertThat(Dev.run(words(line)).out().lines()).isNotEmpty().allMatch(text -> text.length() <= Wrap.WIDTH);
+    }
+
+    @Test
+    void huntRepeatsWithTheSameSeed() throws IOException {
+        Object[] args = words("hunt BUG free-keeps-flag --seed 3 --steps 50000 --json --out TEMP");
+        Ran first = Dev.run(args);
+        assertThat(first.code()).isEqualTo(ExitCode.PASS);
+        String file = Files.readString(directory.resolve(BUG + ".cex"));
+        assertThat(untimed(Dev.run(args))).isEqualTo(untimed(first));
+        assertThat(directory.resolve(BUG + ".cex")).hasContent(file);
+    }
+
+    private static JsonObject untimed(Ran ran) {
+        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        json.remove("timing");
+        return json;
+    }
+
+    @Test
+    void huntThatFindsNothingIsInconclusive() {
+        Ran ran = Dev.run("hunt", "unuse-forgets-restore", "--steps", 3, "--quiet");
+        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"large --memory 16m --steps 1000000", "hunt --all --seeds 2", "tags --pages 100 --rounds 1"})
+    void interruptedCommandIsInconclusive(String line) {
+        assertThat(Ran.by(DevMain.COMMANDS, true, words(line)).code()).isEqualTo(ExitCode.INCONCLUSIVE);
+    }
+
+    @Test
+    void aHuntTellsOfTheBugsDone() {
+        Ran ran = Ran.by(DevMain.COMMANDS, true, "hunt", BUG, "--seed", "1");
+        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
+    }
+
+    /** A directory that is not empty stands where the file should be, which only shows when it is written. */
+    private Path blocked(String name) throws IOException {
+        Files.createDirectories(directory.resolve(name).resolve("in-the-way"));
+        return directory;
+    }
+
+    @Test
+    void aCounterexampleThatCannotBeWrittenIsPrinted() throws IOException {
+        Ran ran = Dev.run("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
+        assertThat(ran.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
+        assertThat(temporaries()).isEmpty();
+    }
+
+    @Test
+    void theOtherOutputsAreWritten() throws IOException {
+        Path junit = directory.resolve("j.xml");
+        Ran ran = Dev.run(
+                "hunt", BUG, "--seed", "1", "--steps", "50000", "--html", blocked("index.html"), "--junit-xml", junit);
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(junit).content().contains("testsuite");
+        assertThat(ran.out()).contains("PASS: 1 of 1 bug found");
+        assertThat(ran.err().lines()).singleElement().asString().contains("index.html: cannot be written");
+        assertThat(temporaries()).isEmpty();
+    }
+
+    private List<String> temporaries() throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.map(Path::toString).filter(name -> name.endsWith(".tmp")).toList();
+        }
+    }
+}
