@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.text.Phrases;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -123,10 +123,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         JsonObject json = new JsonObject();
         json.addProperty("lines", counted());
         json.addProperty("linesRan", count(Status.RAN));
-        json.add("functions", array(functions(line -> true), CoverageReport::functionJson));
-        json.add("gaps", array(gaps, CoverageReport::json));
-        json.add("knobs", array(knobs, CoverageReport::json));
-        json.add("hunks", array(hunks, CoverageReport::json));
+        json.add("functions", Json.array(functions(line -> true), CoverageReport::functionJson));
+        json.add("gaps", Json.array(gaps, CoverageReport::json));
+        json.add("knobs", Json.array(knobs, CoverageReport::json));
+        json.add("hunks", Json.array(hunks, CoverageReport::json));
         return json;
     }
 
@@ -149,7 +149,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
             last.addProperty("text", condition.text());
             json.add("lastCondition", last);
         }
-        json.add("knobs", array(gap.knobs(), CoverageReport::json));
+        json.add("knobs", Json.array(gap.knobs(), CoverageReport::json));
         return json;
     }
 
@@ -179,12 +179,6 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         json.addProperty("path", path);
         json.addProperty("line", line);
         return json;
-    }
-
-    private static <T> JsonArray array(Collection<T> items, Function<T, JsonObject> json) {
-        JsonArray array = new JsonArray();
-        items.forEach(item -> array.add(json.apply(item)));
-        return array;
     }
 
     private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {
