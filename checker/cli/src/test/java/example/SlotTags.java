@@ -52,7 +52,7 @@ public class SlotTags extends Mte {
     }
 
     @Override
-    public boolean dueTags(int mm, int va, int slot, byte[] out) {
+    public boolean expectedTags(int mm, int va, int slot, byte[] out) {
         byte[] tags = records.get(slot);
         for (int g = 0; tags != null && g < out.length; g++) {
             out[g] = (byte) (tags[g / 2] >> 4 * (g % 2) & 15);
@@ -61,10 +61,10 @@ public class SlotTags extends Mte {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         records.keySet().stream()
                 .filter(slot -> env().slotFree(slot))
-                .forEach(slot -> tell.accept("saved tags of slot s" + slot + ", which is free"));
+                .forEach(slot -> report.accept("saved tags of slot s" + slot + ", which is free"));
     }
 
     @Override

@@ -30,7 +30,7 @@ public class ByAddress extends Mte {
     }
 
     @Override
-    public boolean dueTags(int mm, int va, int slot, byte[] out) {
+    public boolean expectedTags(int mm, int va, int slot, byte[] out) {
         byte[] tags = records.get(mm + ":" + va);
         for (int g = 0; tags != null && g < out.length; g++) out[g] = (byte) (tags[g / 2] >> 4 * (g % 2) & 15);
         return tags != null;
@@ -53,5 +53,5 @@ public class ByAddress extends Mte {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {}
+    public void leakedTags(Consumer<String> report) {}
 }

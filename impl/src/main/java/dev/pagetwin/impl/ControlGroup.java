@@ -9,12 +9,12 @@ package dev.pagetwin.impl;
  * @param mms number of address spaces
  * @param firstDevice first swap device
  * @param devices number of swap devices
- * @param firstPlace first swap offset on each device
+ * @param firstSwapOffset first swap offset on each device
  * @param places number of slots on each device
  */
-public record ControlGroup(int firstMm, int mms, int firstDevice, int devices, int firstPlace, int places) {
+public record ControlGroup(int firstMm, int mms, int firstDevice, int devices, int firstSwapOffset, int places) {
     public ControlGroup {
-        if (firstMm < 0 || mms < 1 || firstDevice < 0 || devices < 1 || firstPlace < 0 || places < 1) {
+        if (firstMm < 0 || mms < 1 || firstDevice < 0 || devices < 1 || firstSwapOffset < 0 || places < 1) {
             throw new IllegalArgumentException("cgroup counts must be at least 1 and indices at least 0");
         }
     }
@@ -38,6 +38,6 @@ public record ControlGroup(int firstMm, int mms, int firstDevice, int devices, i
     boolean fits(int kernelMms, int kernelDevices, int slotsPerDevice) {
         return firstMm + mms <= kernelMms
                 && firstDevice + devices <= kernelDevices
-                && firstPlace + places <= slotsPerDevice;
+                && firstSwapOffset + places <= slotsPerDevice;
     }
 }

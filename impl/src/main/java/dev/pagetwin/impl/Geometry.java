@@ -31,7 +31,7 @@ public record Geometry(
         List<TagRegion> regions,
         ControlGroup group) {
     /** The maximum number of swap devices that a swap entry can encode. */
-    public static final int MOST_DEVICES = 29;
+    public static final int MAX_DEVICES = 29;
 
     public Geometry {
         check("mms", mms);
@@ -46,7 +46,7 @@ public record Geometry(
             throw new IllegalArgumentException("order=" + order + " is below 0, or larger than all frames");
         }
         check("devices", devices);
-        if (devices > 1 && (devices > MOST_DEVICES || slots % (devices << order) != 0)) {
+        if (devices > 1 && (devices > MAX_DEVICES || slots % (devices << order) != 0)) {
             throw new IllegalArgumentException("devices=" + devices + " are too many, or do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
         }
@@ -138,7 +138,7 @@ public record Geometry(
     }
 
     /** The slot's offset on its swap device, in pages from 0. */
-    public int placeOf(@SlotNo int slot) {
+    public int offsetOnDevice(@SlotNo int slot) {
         return devices == 1 ? slot : slot % slotsPerDevice();
     }
 

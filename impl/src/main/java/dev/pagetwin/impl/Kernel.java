@@ -21,7 +21,7 @@ public final class Kernel extends KernelPaths {
     /** A PFN or slot argument that makes the allocation fail. */
     public static final int NONE = -1;
 
-    private static final int MOST_SAVED = 1 << 26;
+    private static final int MAX_SAVED = 1 << 26;
 
     private final KernelView view;
     private final RepCheck repCheck;
@@ -108,8 +108,8 @@ public final class Kernel extends KernelPaths {
     public boolean canSnapshot() {
         Geometry g = core.geometry;
         return core.arch.canSave()
-                && (long) g.frames() * g.tagBytes() <= MOST_SAVED
-                && (long) g.mms() * g.vas() <= MOST_SAVED;
+                && (long) g.frames() * g.tagBytes() <= MAX_SAVED
+                && (long) g.mms() * g.vas() <= MAX_SAVED;
     }
 
     /** Heap usage per data structure. */

@@ -435,24 +435,24 @@ public final class KernelView {
      * @param tagsOut receives one tag per granule
      * @return false if no tags are saved
      */
-    public boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
-        return k.arch.dueTags(mm, va, slot, tagsOut);
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
+        return k.arch.expectedTags(mm, va, slot, tagsOut);
     }
 
-    /** Like {@link #dueTags}, for a shmem swap entry. */
-    public boolean dueFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
-        return k.arch.dueFileTags(offset, slot, tagsOut);
+    /** Like {@link #expectedTags}, for a shmem swap entry. */
+    public boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
+        return k.arch.expectedFileTags(offset, slot, tagsOut);
     }
 
     /** Whether the slot has leaked tag storage; see {@code ArchHooks.orphan}. */
-    public boolean orphan(@SlotNo int slot) {
-        return k.arch.orphan(slot);
+    public boolean hasLeakedTags(@SlotNo int slot) {
+        return k.arch.hasLeakedTags(slot);
     }
 
     /** Describes each leak of tag storage, in a deterministic order. */
-    public void orphans(Consumer<String> tell) {
-        k.arch.orphans(tell);
-        k.storage.orphans(tell);
-        k.tagAccess.orphans(tell);
+    public void leakedTags(Consumer<String> report) {
+        k.arch.leakedTags(report);
+        k.storage.leakedTags(report);
+        k.tagAccess.leakedTags(report);
     }
 }

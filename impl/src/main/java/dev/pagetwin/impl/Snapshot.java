@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * states give equal snapshots.
  */
 public final class Snapshot {
-    private static final int INTS_A_WORD = 4;
+    private static final int INTS_PER_WORD = 4;
 
     private final long[] longs;
     private final int[] ints;
@@ -38,7 +38,7 @@ public final class Snapshot {
 
     /** How many words {@link #pack} writes. */
     public int packedWords() {
-        return (ints.length + INTS_A_WORD - 1) / INTS_A_WORD + (bytes.length + 7) / 8 + longs.length;
+        return (ints.length + INTS_PER_WORD - 1) / INTS_PER_WORD + (bytes.length + 7) / 8 + longs.length;
     }
 
     /**
@@ -48,9 +48,9 @@ public final class Snapshot {
      */
     public void pack(long[] into, int from) {
         int at = from;
-        for (int i = 0; i < ints.length; i += INTS_A_WORD) {
+        for (int i = 0; i < ints.length; i += INTS_PER_WORD) {
             long word = 0;
-            for (int j = i; j < Math.min(i + INTS_A_WORD, ints.length); j++) {
+            for (int j = i; j < Math.min(i + INTS_PER_WORD, ints.length); j++) {
                 if ((short) ints[j] != ints[j]) {
                     throw new ArithmeticException("a counter is " + ints[j]);
                 }
@@ -74,9 +74,9 @@ public final class Snapshot {
         byte[] newBytes = new byte[bytes.length];
         int at = from;
         for (int i = 0; i < newInts.length; i++) {
-            newInts[i] = (short) (words[at + i / INTS_A_WORD] >>> 16 * (i % INTS_A_WORD));
+            newInts[i] = (short) (words[at + i / INTS_PER_WORD] >>> 16 * (i % INTS_PER_WORD));
         }
-        at += (newInts.length + INTS_A_WORD - 1) / INTS_A_WORD;
+        at += (newInts.length + INTS_PER_WORD - 1) / INTS_PER_WORD;
         for (int i = 0; i < newBytes.length; i++) {
             newBytes[i] = (byte) (words[at + (i >> 3)] >>> 8 * (i & 7));
         }

@@ -6,26 +6,26 @@ package dev.pagetwin.impl;
  * tracked.
  */
 public final class WriteSet {
-    private static final int MOST = 256;
+    private static final int MAX = 256;
 
-    private final int[] frames = new int[MOST];
-    private final int[] mms = new int[MOST];
+    private final int[] frames = new int[MAX];
+    private final int[] mms = new int[MAX];
     private int frameCount;
     private int mmCount;
     private boolean file;
 
     /** Logs a write to a frame. */
     public void frame(int pfn) {
-        if (frameCount == 0 || frames[Math.min(frameCount, MOST) - 1] != pfn) {
-            frames[Math.min(frameCount, MOST - 1)] = pfn;
+        if (frameCount == 0 || frames[Math.min(frameCount, MAX) - 1] != pfn) {
+            frames[Math.min(frameCount, MAX - 1)] = pfn;
             frameCount++;
         }
     }
 
     /** Logs a write to an address space or its call in progress. */
     public void mm(int mm) {
-        if (mmCount == 0 || mms[Math.min(mmCount, MOST) - 1] != mm) {
-            mms[Math.min(mmCount, MOST - 1)] = mm;
+        if (mmCount == 0 || mms[Math.min(mmCount, MAX) - 1] != mm) {
+            mms[Math.min(mmCount, MAX - 1)] = mm;
             mmCount++;
         }
     }
@@ -44,7 +44,7 @@ public final class WriteSet {
 
     /** Whether the log overflowed and is incomplete. */
     public boolean overflowed() {
-        return frameCount > MOST || mmCount > MOST;
+        return frameCount > MAX || mmCount > MAX;
     }
 
     /** Whether the shmem file was written. */

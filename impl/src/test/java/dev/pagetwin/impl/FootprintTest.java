@@ -13,7 +13,7 @@ class FootprintTest {
     private static final int SLOTS = FRAMES / 4;
     private static final int GRANULES = 256;
     private static final Geometry GIB = new Geometry(2, FRAMES + SLOTS, FRAMES, SLOTS, GRANULES, 64, 9, 1, 16);
-    private static final double MOST_BYTES_A_FRAME = 40;
+    private static final double MAX_BYTES_A_FRAME = 40;
 
     @Test
     void bookkeepingTakesFortyBytesAFrameAndTagBytesAreForTaggedPagesOnly() {
@@ -28,7 +28,7 @@ class FootprintTest {
             }
         }
         Footprint footprint = k.footprint();
-        assertThat(footprint.bytesPerFrame()).as(footprint.table()).isBetween(20.0, MOST_BYTES_A_FRAME);
+        assertThat(footprint.bytesPerFrame()).as(footprint.table()).isBetween(20.0, MAX_BYTES_A_FRAME);
         long tagBytes = (long) tagged * GIB.tagBytes();
         assertThat(footprint.tags()).isBetween(tagBytes, tagBytes + (1 << 20));
         assertThat(footprint.table()).contains("page tables").contains("total bookkeeping");

@@ -75,7 +75,7 @@ class KernelTest {
         RandomSteps steps = new RandomSteps(setup.geometry(), 2);
         for (int i = 0; i < STEPS; i++) {
             steps.step(k);
-            k.view().orphans(orphan -> assertThat(orphan).isNull());
+            k.view().leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
         }
     }
 

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 
 class SparseIntArrayTest {
     private static final int N = 50;
-    private static final int USUAL = -1;
+    private static final int DEFAULT = -1;
 
     @Test
     void aMapAnswersAsAnArrayDoes() {
         Random random = new Random(2);
-        SparseIntArray array = new SparseIntArray(N, USUAL, false);
-        SparseIntArray map = new SparseIntArray(N, USUAL, true);
+        SparseIntArray array = new SparseIntArray(N, DEFAULT, false);
+        SparseIntArray map = new SparseIntArray(N, DEFAULT, true);
         for (int step = 0; step < 100_000; step++) {
             int at = random.nextInt(N);
             int count = random.nextInt(N / 2);
@@ -29,22 +29,22 @@ class SparseIntArrayTest {
                     map.copy(from, to, to == from ? 0 : count);
                 }
                 default -> {
-                    int value = random.nextInt(5) + USUAL;
+                    int value = random.nextInt(5) + DEFAULT;
                     array.set(at, value);
                     map.set(at, value);
                 }
             }
-            assertThat(map.none()).isEqualTo(saved(map).equals(saved(new SparseIntArray(N, USUAL, true))));
+            assertThat(map.none()).isEqualTo(saved(map).equals(saved(new SparseIntArray(N, DEFAULT, true))));
             assertThat(array.none()).isEqualTo(map.none());
             assertThat(saved(map)).isEqualTo(saved(array));
         }
-        SparseIntArray other = new SparseIntArray(N, USUAL, true);
+        SparseIntArray other = new SparseIntArray(N, DEFAULT, true);
         other.load(new Snapshot.Reader(saved(array)));
         assertThat(saved(other)).isEqualTo(saved(array));
-        SparseIntArray dense = new SparseIntArray(N, USUAL, false);
+        SparseIntArray dense = new SparseIntArray(N, DEFAULT, false);
         dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, 0, true))));
         assertThat(dense.none()).isFalse();
-        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, USUAL, true))));
+        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, true))));
         assertThat(dense.none()).isTrue();
     }
 

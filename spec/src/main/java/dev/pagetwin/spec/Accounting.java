@@ -14,21 +14,21 @@ import java.util.Objects;
  * @param mappings how many PTEs map each frame ({@code _mapcount})
  * @param users how many swap entries refer to each slot (the count in {@code swap_map})
  * @param storageUsers how many pages have their tags in each block of tag storage, by its first frame
- * @param orphans descriptions of leaked saved tags, sorted
+ * @param leakedTags descriptions of leaked saved tags, sorted
  */
 public record Accounting(
         IdMap<Pfn, Integer> references,
         IdMap<Pfn, Integer> mappings,
         IdMap<SlotId, Integer> users,
         IdMap<Pfn, Integer> storageUsers,
-        List<String> orphans) {
+        List<String> leakedTags) {
     /** A ledger for a machine with fixed tag storage. */
     public Accounting(
             IdMap<Pfn, Integer> references,
             IdMap<Pfn, Integer> mappings,
             IdMap<SlotId, Integer> users,
-            List<String> orphans) {
-        this(references, mappings, users, IdMap.empty(List.of()), orphans);
+            List<String> leakedTags) {
+        this(references, mappings, users, IdMap.empty(List.of()), leakedTags);
     }
 
     /** The expected counters of a machine, with no leaks. */

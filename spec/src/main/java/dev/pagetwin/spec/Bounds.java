@@ -43,7 +43,7 @@ public record Bounds(
         int cont,
         List<Region> regions) {
     /** The maximum folio order: {@code PMD_ORDER} with 4K pages. */
-    public static final int MOST_ORDER = 9;
+    public static final int MAX_ORDER = 9;
 
     public Bounds {
         check("mms", mms, 26);
@@ -56,8 +56,8 @@ public record Bounds(
         if (offsets != 0) {
             check("offsets", offsets, 1024);
         }
-        if (order < 0 || order > MOST_ORDER || 1 << order > pages) {
-            throw new IllegalArgumentException("order=" + order + " is not 0 to " + MOST_ORDER + ", or exceeds pages");
+        if (order < 0 || order > MAX_ORDER || 1 << order > pages) {
+            throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
         }
         check("devices", devices, 29);
         if (devices > 1 && slots % (devices << order) != 0) {

@@ -41,7 +41,7 @@ public interface Derived extends TagStorageQueries {
     Page blank();
 
     /** The expected content of a page that was never written: zero data and zero tags. */
-    Content nothingStored();
+    Content zeroContent();
 
     /** The head page of the page's folio ({@code folio_page}); a free page is its own head. */
     default Pfn head(Pfn page) {
@@ -74,7 +74,7 @@ public interface Derived extends TagStorageQueries {
     }
 
     /** Whether any PTE that maps the folio in this address space is dirty. */
-    default boolean writtenInPart(MmId mm, Pfn page) {
+    default boolean anyPteDirty(MmId mm, Pfn page) {
         Pfn head = head(page);
         return mm(mm).ptes()
                 .any(pte -> pte instanceof Pte.Present p
@@ -127,7 +127,7 @@ public interface Derived extends TagStorageQueries {
     }
 
     /** The content mapped by a present PTE; blank for the zero page. */
-    default Page behind(MmId mm, Va va) {
+    default Page mappedContent(MmId mm, Va va) {
         Pte.Present entry = mm(mm).present(va);
         return entry == null ? blank() : page(entry.page());
     }
@@ -153,7 +153,7 @@ public interface Derived extends TagStorageQueries {
     }
 
     /** The page that this page's migration entries resolve to: the destination once migrated, else itself. */
-    default Pfn broughtBack(Pfn page) {
+    default Pfn migrationTarget(Pfn page) {
         boolean moved = !free(page) && folio(page).moved();
         return moved ? folio(page).destination().plus(page.index() - head(page).index()) : page;
     }
@@ -169,7 +169,7 @@ public interface Derived extends TagStorageQueries {
      * and a PMD mapping each count once.
      */
     default int references(Pfn page) {
-        int held = kept(page) - spared(page);
+        int held = kept(page) - mappingsWithoutRef(page);
         for (Pfn one : pagesOf(page)) {
             held += mappings(one) + pins(one) + mms().sum(mm -> mm.holds(one));
         }
@@ -177,7 +177,7 @@ public interface Derived extends TagStorageQueries {
     }
 
     /** Page mappings that hold no reference, because a PMD mapping takes one for the whole folio. */
-    default int spared(Pfn page) {
+    default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
         return mms().sum(mm -> mm.leaves().isEmpty()
                 ? 0
@@ -221,14 +221,14 @@ public interface Derived extends TagStorageQueries {
             return vma.offset();
         }
         Pfn page = mm(id).page(va);
-        return page == null ? null : file().offsetOf(broughtBack(page));
+        return page == null ? null : file().offsetOf(migrationTarget(page));
     }
 
     /** The expected content at the address: the last store by this process or, for shmem, by any. */
     default Content stored(MmId id, Va va) {
         Offset offset = offset(id, va);
         Content ghost = offset == null ? mm(id).ghost().get(va) : file().ghost().at(offset);
-        return ghost == null ? nothingStored() : ghost;
+        return ghost == null ? zeroContent() : ghost;
     }
 
     /** The state of the slot's swap device. */
@@ -237,8 +237,8 @@ public interface Derived extends TagStorageQueries {
     }
 
     /** Whether a swapoff is running, which disables the swap slot cache for all devices. */
-    default boolean anyLeaving() {
-        return devices().any(state -> state == SwapDeviceState.LEAVING);
+    default boolean swapoffRunning() {
+        return devices().any(state -> state == SwapDeviceState.IN_SWAPOFF);
     }
 
     /** Whether any slot of the swap device is in use or in the swap slot cache. */

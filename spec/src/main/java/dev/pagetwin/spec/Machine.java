@@ -60,7 +60,7 @@ public record Machine(
     }
 
     /** The expected content of a page that was never written: zero data and zero tags. */
-    public Content nothingStored() {
+    public Content zeroContent() {
         return Content.zero(bounds.granules());
     }
 

@@ -131,7 +131,7 @@ public interface TagStorageQueries {
     }
 
     /** Whether a frame cannot be allocated though it is free: it holds tags, or is about to. */
-    default boolean withheld(Pfn frame) {
+    default boolean unavailableForData(Pfn frame) {
         Pfn block = blockAround(frame);
         return block != null
                 && switch (bounds().profile().claim()) {

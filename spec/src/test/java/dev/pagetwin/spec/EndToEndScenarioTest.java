@@ -338,11 +338,11 @@ class EndToEndScenarioTest {
                 .then(new Mprotect(B, V0, 1, Prot.RW, true))
                 .then(new Mprotect.ClearTags(A))
                 .rejects(new Mprotect.ClearTags(B), Rejection.TAGS_LOCKED)
-                .rejects(new Mprotect.Entry(B), Rejection.TAGS_LOCKED);
+                .rejects(new Mprotect.ChangePte(B), Rejection.TAGS_LOCKED);
 
-        race.then(new Mprotect.Entry(A))
+        race.then(new Mprotect.ChangePte(A))
                 .rejects(new Mprotect.ClearTags(B), Rejection.TAGS_VALID)
-                .then(new Mprotect.Entry(B))
+                .then(new Mprotect.ChangePte(B))
                 .readsTag(A, V0, 0)
                 .readsTag(B, V0, 0);
     }
@@ -403,7 +403,7 @@ class EndToEndScenarioTest {
                 .swapOut(A, V0, S0)
                 .then(new Munmap(A, V0, 1))
                 .zapAll(A)
-                .shows(m -> m.slot(S0).state(), SlotState.RETURNING)
+                .shows(m -> m.slot(S0).state(), SlotState.IN_SLOT_CACHE)
                 .rejects(new Readahead(S0, P1), Rejection.SLOT_UNUSED)
                 .then(new FlushSlot(S0))
                 .shows(m -> m, Scenario.boot().machine());
@@ -438,16 +438,18 @@ class EndToEndScenarioTest {
 
     @Test
     void reclaimThrowsAwayAPageThatWasZappedWhileItWasLocked() {
-        Scenario orphan = owner(SYNC)
+        Scenario hasLeakedTags = owner(SYNC)
                 .addToSwap(P0, S0)
                 .then(new Munmap(A, V0, 1))
                 .zapAll(A)
                 .shows(m -> m.references(P0), 2);
 
-        orphan.then(new Reclaim.Writeback(P0, Alloc.OK))
+        hasLeakedTags
+                .then(new Reclaim.Writeback(P0, Alloc.OK))
                 .then(new FlushSlot(S0))
                 .shows(m -> m, Scenario.boot().machine());
-        orphan.putback(P0)
+        hasLeakedTags
+                .putback(P0)
                 .then(new FreeSwap(P0))
                 .then(new FlushSlot(S0))
                 .shows(m -> m, Scenario.boot().machine());
@@ -460,8 +462,8 @@ class EndToEndScenarioTest {
                 .stg(A, V1, NEW)
                 .swapOut(A, V1, S0)
                 .then(new Fork(A, B))
-                .then(new Fork.Entry(A, Alloc.OK))
-                .fails(new Fork.Entry(A, Alloc.FAILS), Errno.ENOMEM);
+                .then(new Fork.CopyPte(A, Alloc.OK))
+                .fails(new Fork.CopyPte(A, Alloc.FAILS), Errno.ENOMEM);
 
         failed.readsTag(A, V0, OLD)
                 .then(new Zap(B))

@@ -206,7 +206,7 @@ class MachinePropertyTest {
             if (Ops.kindOf(op).actor() != Actor.PROGRAM && !asked) {
                 Map<Object, Object> expected = stored(before);
                 if (op instanceof LazyFree.Discard d
-                        && before.mm(d.mm()).ghost().at(d.va()).mayVanish()
+                        && before.mm(d.mm()).ghost().at(d.va()).discardable()
                         && !walk.machine().mm(d.mm()).ptes().has(d.va())) {
                     expected.put(d.mm(), vanished(before, d.mm(), d.va()));
                 }
@@ -221,7 +221,7 @@ class MachinePropertyTest {
 
     private static IdMap<Va, Content> vanished(Machine m, MmId mm, Va va) {
         IdMap<Va, Content> ghost = m.mm(mm).ghost();
-        return m.mm(mm).vmas().has(va) ? ghost.with(va, m.nothingStored()) : ghost.without(va);
+        return m.mm(mm).vmas().has(va) ? ghost.with(va, m.zeroContent()) : ghost.without(va);
     }
 
     private static IdMap<Va, Content> vanished(Machine m, Batch.Discard discard) {
@@ -229,7 +229,7 @@ class MachinePropertyTest {
         Machine out = m;
         for (Pfn page : m.pagesOf(head)) {
             Va va = discard.va().plus(page.index() - head.index());
-            assertThat(out.mm(discard.mm()).ghost().at(va).mayVanish()).isTrue();
+            assertThat(out.mm(discard.mm()).ghost().at(va).discardable()).isTrue();
             out = out.withMm(discard.mm(), out.mm(discard.mm()).withGhost(vanished(out, discard.mm(), va)));
         }
         return out.mm(discard.mm()).ghost();
@@ -314,9 +314,9 @@ class MachinePropertyTest {
 
     private static final Set<String> FORMULAS = Set.of(
             way(SlotState.FREE, SlotState.IN_USE),
-            way(SlotState.IN_USE, SlotState.RETURNING),
+            way(SlotState.IN_USE, SlotState.IN_SLOT_CACHE),
             way(SlotState.IN_USE, SlotState.FREE),
-            way(SlotState.RETURNING, SlotState.FREE),
+            way(SlotState.IN_SLOT_CACHE, SlotState.FREE),
             way(TagState.UNTAGGED, TagState.LOCKED),
             way(TagState.LOCKED, TagState.TAGGED),
             way(TagState.UNTAGGED, TagState.TAGGED),

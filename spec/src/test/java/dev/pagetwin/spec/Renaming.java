@@ -119,7 +119,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
                         m.file().ghost().map(ghost -> new Content(ghost.data(), tags(ghost.tags())))),
                 moved(m.folios(), this::page, this::folio),
                 moved(m.pages(), this::page, this::content),
-                moved(m.slots(), this::slot, s -> new Slot(s.state(), content(s.due()))),
+                moved(m.slots(), this::slot, s -> new Slot(s.state(), content(s.expected()))),
                 m.devices());
     }
 
@@ -136,7 +136,7 @@ public record Renaming(List<Integer> mms, List<Integer> pages, List<Integer> slo
         return new Mm(
                 mm.vmas(),
                 mm.ptes().map(this::pte),
-                mm.ghost().map(ghost -> new Content(ghost.data(), tags(ghost.tags()), ghost.mayVanish())),
+                mm.ghost().map(ghost -> new Content(ghost.data(), tags(ghost.tags()), ghost.discardable())),
                 call == null ? null : call(call),
                 mm.pins().map(pin -> new PinnedPage(page(pin.page()), pin.write(), pin.placed())),
                 mm.leaves());

@@ -120,12 +120,12 @@ public final class Scenario {
         return broken(m, Accounting.of(m));
     }
 
-    public static List<String> broken(Machine m, Accounting ledger) {
+    public static List<String> broken(Machine m, Accounting accounting) {
         return Invariants.ALL.stream()
                 .filter(invariant -> {
-                    Checks reach = new Checks();
-                    invariant.judge(m, ledger, reach);
-                    return !reach.broken().isEmpty();
+                    Checks checks = new Checks();
+                    invariant.judge(m, accounting, checks);
+                    return !checks.broken().isEmpty();
                 })
                 .map(invariant -> invariant.name())
                 .toList();
@@ -163,7 +163,7 @@ public final class Scenario {
     public Scenario fork(MmId mm, MmId child) {
         Scenario s = then(new Fork(mm, child));
         while (s.call(mm) != null) {
-            s = s.then(new Fork.Entry(mm, Alloc.OK));
+            s = s.then(new Fork.CopyPte(mm, Alloc.OK));
         }
         return s;
     }
@@ -178,7 +178,7 @@ public final class Scenario {
         Scenario s = then(new Mprotect(mm, va, 1, prot, mte));
         while (s.call(mm) != null) {
             Op clear = new Mprotect.ClearTags(mm);
-            s = s.then(clear.guard(s.machine) == null ? clear : new Mprotect.Entry(mm));
+            s = s.then(clear.guard(s.machine) == null ? clear : new Mprotect.ChangePte(mm));
         }
         return s;
     }

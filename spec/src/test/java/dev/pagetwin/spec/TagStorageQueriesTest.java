@@ -56,7 +56,7 @@ class TagStorageQueriesTest {
         assertThat(m.managed()).isFalse();
         assertThat(m.bounds().pfns())
                 .allMatch(m::hasStorage)
-                .noneMatch(m::withheld)
+                .noneMatch(m::unavailableForData)
                 .allMatch(m::taggable);
     }
 
@@ -79,8 +79,8 @@ class TagStorageQueriesTest {
         assertThat(m.users(Pfn.of(21))).isEqualTo(pages(12, 13, 14, 15));
         assertThat(pages(21, 22, 23))
                 .as("the whole block, whoever's tags are where")
-                .allMatch(m::withheld);
-        assertThat(pages(18, 19, 20)).noneMatch(m::withheld);
+                .allMatch(m::unavailableForData);
+        assertThat(pages(18, 19, 20)).noneMatch(m::unavailableForData);
     }
 
     @Test
@@ -106,7 +106,7 @@ class TagStorageQueriesTest {
     @Test
     void carvedOutStorageHoldsTagsFromBootAndNoDataEver() {
         Scenario boot = boot(Claim.ALWAYS, 10, PLAIN);
-        assertThat(List.of(P8, P9)).allMatch(boot.machine()::withheld);
+        assertThat(List.of(P8, P9)).allMatch(boot.machine()::unavailableForData);
         boot.then(new Mmap(B, V0, 1, Prot.RW, false)).rejects(new Fault(B, V0, true, P8), Rejection.HOLDS_TAGS);
         Machine m = boot.tagged(A, V0, P0).stg(A, V0, 6).machine();
         assertThat(m.page(P0).reserved())
@@ -120,11 +120,11 @@ class TagStorageQueriesTest {
     @Test
     void claimedWithTheFirstTaggedVmaEvenFreeStorageTakesNoMoreData() {
         Scenario boot = boot(Claim.WHEN_TAGGED, 10, PLAIN).untagged(B, V0, P8);
-        assertThat(boot.machine().withheld(P9)).isFalse();
+        assertThat(boot.machine().unavailableForData(P9)).isFalse();
         Scenario tagged = boot.then(new Mmap(A, V0, 1, Prot.RW, true));
-        assertThat(tagged.machine().withheld(P9)).isTrue();
+        assertThat(tagged.machine().unavailableForData(P9)).isTrue();
         tagged.then(new Mmap(B, V1, 1, Prot.RW, false)).rejects(new Fault(B, V1, true, P9), Rejection.HOLDS_TAGS);
-        tagged.then(new Munmap(A, V0, 1)).shows(m -> m.withheld(P9), false);
+        tagged.then(new Munmap(A, V0, 1)).shows(m -> m.unavailableForData(P9), false);
     }
 
     @Test
@@ -141,8 +141,8 @@ class TagStorageQueriesTest {
     @Test
     void onDemandABlockIsTakenForTheFirstPageThatNeedsIt() {
         Machine m = boot(Claim.ON_DEMAND, 10, PLAIN).tagged(A, V0, P0).machine();
-        assertThat(m.withheld(P8)).isTrue();
-        assertThat(m.withheld(P9)).isFalse();
+        assertThat(m.unavailableForData(P8)).isTrue();
+        assertThat(m.unavailableForData(P9)).isFalse();
     }
 
     // ---- what cannot be one machine

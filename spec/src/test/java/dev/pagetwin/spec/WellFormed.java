@@ -94,17 +94,17 @@ final class WellFormed {
         Page content = m.page(page);
         return slot == null
                 || !content.tagged()
-                || content.tags().equals(m.slot(slot).due().tags());
+                || content.tags().equals(m.slot(slot).expected().tags());
     }
 
     private void slot(SlotId id, Slot slot) {
         boolean inUse = slot.state() == SlotState.IN_USE;
-        expect(inUse || slot.due().equals(m.blank()), "something due outside use", id);
+        expect(inUse || slot.expected().equals(m.blank()), "something due outside use", id);
         expect(inUse || !m.claimed(id), "claimed outside use", id);
         expect(m.cachedAt(id) == null || !m.claimed(id), "cached and claimed", id);
-        expect(m.cachedAt(id) == null || slot.due().data() == 0, "data due while cached", id);
-        boolean on = m.deviceStateOf(id) == SwapDeviceState.ON && !m.anyLeaving();
-        expect(on || slot.state() != SlotState.RETURNING, "return cache without swap", id);
+        expect(m.cachedAt(id) == null || slot.expected().data() == 0, "data due while cached", id);
+        boolean on = m.deviceStateOf(id) == SwapDeviceState.ON && !m.swapoffRunning();
+        expect(on || slot.state() != SlotState.IN_SLOT_CACHE, "return cache without swap", id);
         expect(m.deviceStateOf(id) != SwapDeviceState.OFF || slot.state() == SlotState.FREE, "in use without swap", id);
     }
 

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * <p>A custom design needs a public no-argument constructor. {@link dev.pagetwin.impl.arch.mte.Mte} implements arm64's
  * handling of resident pages. To change only how tags are saved across swap, extend it and implement
  * {@link #prepareToSwap}, {@link #swapRestore}, {@link #swapInvalidatePage}, {@link #swapInvalidateArea},
- * {@link #dueTags} and {@link #orphans}.
+ * {@link #expectedTags} and {@link #leakedTags}.
  *
  * <p>Decode PTEs with {@link dev.pagetwin.impl.mm.PteCodec}.
  */
@@ -65,7 +65,7 @@ public interface ArchHooks {
     }
 
     /** Whether {@link #unmapOne} has something to save for this PTE, so that saving can fail. */
-    default boolean savesEntry(long oldPte, @PfnNo int pfn) {
+    default boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return true;
     }
 
@@ -93,7 +93,7 @@ public interface ArchHooks {
      * Not in Linux. The number of consecutive slots from {@code slot} known to have no saved tags, for which
      * {@link #swapRestore} and {@link #swapInvalidatePage} may be skipped. Returns 0 if unknown.
      */
-    default int slotsWithout(@SlotNo int slot) {
+    default int untaggedSlots(@SlotNo int slot) {
         return 0;
     }
 
@@ -232,7 +232,7 @@ public interface ArchHooks {
      * @param zero whether it is to be zeroed ({@code __GFP_ZERO})
      * @param zeroTags whether it is for a tagged VMA and is to be zeroed with its tags ({@code __GFP_ZEROTAGS})
      */
-    @Guarantee.By({Guarantee.PREPARE_MAKES_FIRST_TAGS, Guarantee.READ_ONLY_RESTORES})
+    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     default void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {}
 
     /** {@code free_pages_prepare}: the frame is about to be freed. No lock is held and no references remain. */
@@ -270,7 +270,7 @@ public interface ArchHooks {
      * @param tagsOut receives one tag per granule
      * @return false if no tags are saved
      */
-    boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut);
+    boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut);
 
     /**
      * Reads the saved tags that {@code shmem_swapin_folio} would restore if the page were not in memory.
@@ -279,18 +279,18 @@ public interface ArchHooks {
      * @param tagsOut receives one tag per granule
      * @return false if no tags are saved
      */
-    default boolean dueFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
-        return dueTags(-1, Ids.NO_VPN, slot, tagsOut);
+    default boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
+        return expectedTags(-1, Ids.NO_VPN, slot, tagsOut);
     }
 
     /** Describes each leak of tag storage, such as saved tags for a free slot, in a deterministic order. */
-    void orphans(Consumer<String> tell);
+    void leakedTags(Consumer<String> report);
 
     /**
-     * Whether the slot has leaked tag storage: a per-slot {@link #orphans} for incremental checks. If unsupported,
-     * return false; leaks are then found only through {@link #orphans}.
+     * Whether the slot has leaked tag storage: a per-slot {@link #leakedTags} for incremental checks. If unsupported,
+     * return false; leaks are then found only through {@link #leakedTags}.
      */
-    default boolean orphan(@SlotNo int slot) {
+    default boolean hasLeakedTags(@SlotNo int slot) {
         return false;
     }
 

@@ -29,15 +29,15 @@ public enum Guarantee {
     /** The hook for installing a PTE is a no-op. */
     SET_IDLE,
     /** Installing a PTE only initialises the tags of an untagged page, and only if the PTE allows tag access. */
-    SET_MAKES_FIRST_TAGS,
+    SET_INITS_TAGS,
     /** Allocating a page only zeroes its tags, and only if requested. */
-    PREPARE_MAKES_FIRST_TAGS,
+    PREPARE_INITS_TAGS,
     /** Freeing a page only clears its tag flags. */
     FREE_CLEARS_FLAGS,
     /** The swap-out hook is a no-op for an untagged page. */
     SAVE_SKIPS_UNTAGGED,
-    /** {@link ArchHooks#slotsWithout} identifies slots for which restore and invalidate are no-ops. */
-    KNOWS_SLOTS_WITHOUT,
+    /** {@link ArchHooks#untaggedSlots} identifies slots for which restore and invalidate are no-ops. */
+    KNOWS_UNTAGGED_SLOTS,
     /** Swap-in only initialises tags and calls {@link ArchHooks#swapRestore}. */
     READ_ONLY_RESTORES;
 

@@ -52,7 +52,7 @@ public final class Bulk {
     }
 
     /** The number of PTEs processed so far by the fast loops, which skip the arch hooks. */
-    public long takenAlike() {
+    public long batchedPtes() {
         return mapRuns.alike() + changeRuns.alike() + zapRuns.alike() + swapOutRuns.alike() + swapInRuns.alike();
     }
 
@@ -63,7 +63,7 @@ public final class Bulk {
 
     // ---- system calls
 
-    /** {@code fork}, then {@code fork.entry} until all PTEs are copied. */
+    /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long answer = steps.fork.fork(mm, child);
         boolean sees = runs();
@@ -71,7 +71,7 @@ public final class Bulk {
             @VpnNo int va = k.calls.va(mm);
             int n = sees ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
             if (n == 0) {
-                answer = steps.fork.entry(mm, false);
+                answer = steps.fork.copyPte(mm, false);
             } else {
                 steps.fork.proceed(mm, child, va + n);
             }
@@ -117,7 +117,7 @@ public final class Bulk {
     }
 
     /**
-     * {@code mprotect}, then {@code mprotect.entry} until the range is done, each after {@code mprotect.clearTags}
+     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after {@code mprotect.clearTags}
      * where a page has no tags yet.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
@@ -128,7 +128,7 @@ public final class Bulk {
             @VpnNo int last = k.calls.last(mm);
             int n = sees ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
             if (n == 0) {
-                answer = mprotectEntry(mm);
+                answer = mprotectPte(mm);
             } else {
                 steps.mprotect.proceed(mm, at + n, last);
             }
@@ -136,18 +136,18 @@ public final class Bulk {
         return answer;
     }
 
-    private long mprotectEntry(int mm) {
-        long answer = steps.mprotect.entry(mm);
+    private long mprotectPte(int mm) {
+        long answer = steps.mprotect.changePte(mm);
         if (ResultCode.isRejected(answer) && ResultCode.rejection(answer) == Rejection.TAGS_NOT_CLEARED) {
             answer = steps.mprotect.clearTags(mm);
-            return answer == ResultCode.OK ? steps.mprotect.entry(mm) : answer;
+            return answer == ResultCode.OK ? steps.mprotect.changePte(mm) : answer;
         }
         return answer;
     }
 
     /**
      * {@code mremap}, then {@code mremap.clear} until the destination and truncated tail are empty, then
-     * {@code mremap.entry} until all PTEs have moved. Shrinking in place uses {@code zap} instead.
+     * {@code mremap.move-pte} until all PTEs have moved. Shrinking in place uses {@code zap} instead.
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         long answer = steps.mremap.mremap(mm, va, len, size, to);
@@ -167,7 +167,7 @@ public final class Bulk {
             @VpnNo int at = k.calls.next(mm);
             int n = sees ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
             if (n == 0) {
-                answer = steps.mremap.entry(mm, false);
+                answer = steps.mremap.movePte(mm, false);
             } else {
                 steps.mremap.proceed(mm, at + n);
             }
@@ -280,7 +280,7 @@ public final class Bulk {
 
     private void swapOut(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextSlot();
-        if (slot != Ids.NO_SLOT && runs() && swapOutRuns.letsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
+        if (slot != Ids.NO_SLOT && runs() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
         long isolated = k.frames.cached(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
@@ -384,7 +384,7 @@ public final class Bulk {
         for (int off = 0; off < k.geometry.offsets(); off++) {
             @SlotNo int slot = k.cache.slot(off);
             if (slot != Ids.NO_SLOT && k.geometry.swapDeviceOf(slot) == device) {
-                bringIn(slot);
+                readIntoSwapCache(slot);
                 steps.shmem.unuse(off);
             }
         }
@@ -418,13 +418,13 @@ public final class Bulk {
         if (ordinary) {
             swapInRuns.swapIn(mm, va, slot, frame, false);
         } else {
-            bringIn(slot);
+            readIntoSwapCache(slot);
             steps.unuse.unuse(mm, va);
             freeSwap(slot);
         }
     }
 
-    private void bringIn(@SlotNo int slot) {
+    private void readIntoSwapCache(@SlotNo int slot) {
         @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFrame() : Ids.NO_PFN;
         if (frame != Ids.NO_PFN) {
             steps.readahead.readahead(slot, frame);

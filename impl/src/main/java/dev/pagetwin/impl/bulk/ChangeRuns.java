@@ -29,23 +29,24 @@ final class ChangeRuns extends PteRuns {
         int at = tables.place(mm, va);
         int n = k.mms.alike(mm, va, room(at, most));
         byte vma = k.mms.vma(mm, va);
-        boolean quick = settlesTaggedOnly();
-        boolean opens = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
+        boolean quick = hookAffectsTaggedOnly();
+        boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
         long from = PteCodec.NONE;
         long to = PteCodec.NONE;
         int i = 0;
         while (i < n && ordinary(words[at + i])) {
-            if (PteCodec.butPfn(words[at + i]) != from) {
-                from = PteCodec.butPfn(words[at + i]);
+            if (PteCodec.withoutPfn(words[at + i]) != from) {
+                from = PteCodec.withoutPfn(words[at + i]);
                 to = path.changed(from, vma, true);
             }
             boolean exposes = PteCodec.exposesTags(to);
-            if (quick && !exposes && !opens && frames.noneLarge()) {
-                i += tookAlike(change(words, at + i, n - i, from, to));
+            if (quick && !exposes && !makesWritable && frames.noneLarge()) {
+                i += countBatched(change(words, at + i, n - i, from, to));
             } else if (quick) {
-                i += tookAlike(change(words, at + i, n - i, from, to, pages, FrameWord.wanting(exposes, opens)));
+                i += countBatched(
+                        change(words, at + i, n - i, from, to, pages, FrameWord.requiredBits(exposes, makesWritable)));
             }
-            if (i < n && PteCodec.butPfn(words[at + i]) == from) {
+            if (i < n && PteCodec.withoutPfn(words[at + i]) == from) {
                 if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(words[at + i], vma))) {
                     break;
                 }
@@ -58,7 +59,7 @@ final class ChangeRuns extends PteRuns {
     /** Rewrites PTEs with attributes {@code from} to {@code to}. Returns the number processed. */
     private static int change(long[] words, int at, int n, long from, long to) {
         for (int i = at; i < at + n; i++) {
-            if (PteCodec.butPfn(words[i]) != from) {
+            if (PteCodec.withoutPfn(words[i]) != from) {
                 return i - at;
             }
             words[i] = PteCodec.withPfnOf(to, words[i]);
@@ -66,11 +67,15 @@ final class ChangeRuns extends PteRuns {
         return n;
     }
 
-    /** Rewrites PTEs with attributes {@code from} to {@code to} while their pages pass {@link FrameWord#asWanted}. */
-    private static int change(long[] words, int at, int n, long from, long to, long[] pages, long wanting) {
+    /**
+     * Rewrites PTEs with attributes {@code from} to {@code to} while their pages pass {@link
+     * FrameWord#hasRequiredBits}.
+     */
+    private static int change(long[] words, int at, int n, long from, long to, long[] pages, long requiredBits) {
         for (int i = at; i < at + n; i++) {
             long pte = words[i];
-            if (PteCodec.butPfn(pte) != from || !FrameWord.asWanted(pages[PteCodec.pfn(pte)], wanting)) {
+            if (PteCodec.withoutPfn(pte) != from
+                    || !FrameWord.hasRequiredBits(pages[PteCodec.pfn(pte)], requiredBits)) {
                 return i - at;
             }
             words[i] = PteCodec.withPfnOf(to, pte);
@@ -89,7 +94,7 @@ final class ChangeRuns extends PteRuns {
             }
             k.arch.clearTags(pfn);
             k.arch.setPte(mm, va, target);
-        } else if (settles(target, pfn)) {
+        } else if (hookApplies(target, pfn)) {
             k.arch.setPte(mm, va, target);
         }
         words[at] = target;
@@ -111,8 +116,8 @@ final class ChangeRuns extends PteRuns {
         }
         int i = 0;
         if (!pins && moveIdle && (swapped || frames.noneLarge())) {
-            i = swapped ? alikeSwapped(words, from, n, first) : alike(words, from, n, PteCodec.kind(first));
-            i = tookAlike(empty(words, to, i));
+            i = swapped ? swapRunLength(words, from, n, first) : alike(words, from, n, PteCodec.kind(first));
+            i = countBatched(empty(words, to, i));
             System.arraycopy(words, from, words, to, i);
             Arrays.fill(words, from, from + i, PteCodec.NONE);
         }
@@ -133,7 +138,7 @@ final class ChangeRuns extends PteRuns {
         return i;
     }
 
-    private static int alikeSwapped(long[] words, int at, int n, long first) {
+    private static int swapRunLength(long[] words, int at, int n, long first) {
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first)) {
             i++;

@@ -13,12 +13,12 @@ import java.util.Set;
 /** Batched fast paths for fork and anonymous write faults. */
 final class MapRuns extends PteRuns {
     private final boolean copyIdle;
-    private final boolean preparesFirstTags;
+    private final boolean prepInitsTags;
 
     MapRuns(Core k, Set<Guarantee> design) {
         super(k, design);
         copyIdle = design.contains(Guarantee.COPY_IDLE);
-        preparesFirstTags = design.contains(Guarantee.PREPARE_MAKES_FIRST_TAGS);
+        prepInitsTags = design.contains(Guarantee.PREPARE_INITS_TAGS);
     }
 
     // ---- fork
@@ -32,26 +32,26 @@ final class MapRuns extends PteRuns {
         if (PteCodec.isSwap(first)) {
             return forkSwapped(mm, child, va, n);
         }
-        boolean quick = copyIdle && settlesTaggedOnly() && frames.wordsAreAll();
+        boolean quick = copyIdle && hookAffectsTaggedOnly() && frames.wordsHoldAllState();
         int i = 0;
         while (i < n) {
             if (quick && ordinary(words[from + i])) {
-                i += tookAlike(share(words, from + i, to + i, n - i, pages, sets));
+                i += countBatched(share(words, from + i, to + i, n - i, pages, sets));
             }
             if (i == n || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;
             }
             i++;
         }
-        tables.namesAllOf(child, mm);
+        tables.inheritPfnBounds(child, mm);
         tables.changedAll(to, PteCodec.NONE, first, i);
         return i;
     }
 
     /** Copies PTEs with the same tag access as the first, for unpinned pages that need no tag initialisation. */
-    private static int share(long[] words, int from, int to, int n, long[] pages, boolean settles) {
+    private static int share(long[] words, int from, int to, int n, long[] pages, boolean hookApplies) {
         long like = PteCodec.exposure(words[from]);
-        long sharing = FrameWord.sharing(settles && PteCodec.exposesTags(like));
+        long sharing = FrameWord.sharing(hookApplies && PteCodec.exposesTags(like));
         for (int i = 0; i < n; i++) {
             long pte = words[from + i];
             if (PteCodec.exposure(pte) != like || words[to + i] != PteCodec.NONE) {
@@ -78,7 +78,7 @@ final class MapRuns extends PteRuns {
         long shared = PteCodec.wrprotect(pte);
         long copy = PteCodec.mkYoung(shared);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        if (settles(copy, pfn) || !frames.duplicate(pfn)) {
+        if (hookApplies(copy, pfn) || !frames.duplicate(pfn)) {
             return false;
         }
         words[from] = shared;
@@ -119,8 +119,8 @@ final class MapRuns extends PteRuns {
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
         long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, true);
-        boolean quick = preparesFirstTags && settlesTaggedOnly();
-        boolean tagged = mte && setsFirstTags;
+        boolean quick = prepInitsTags && hookAffectsTaggedOnly();
+        boolean tagged = mte && setPteInitsTags;
         int i = 0;
         while (i < n) {
             if (quick) {
@@ -130,14 +130,14 @@ final class MapRuns extends PteRuns {
                 if (tagged) {
                     frames.zeroTags(Ids.pfn(page + i), taken);
                 }
-                i += tookAlike(taken);
+                i += countBatched(taken);
             }
             if (i == n || !populateOne(mm, Ids.vpn(va + i), PteCodec.withPfn(entry, Ids.pfn(page + i)), value)) {
                 break;
             }
             i++;
         }
-        tables.namesAll(mm, page, i);
+        tables.widenPfnBounds(mm, page, i);
         tables.changedAll(at, PteCodec.NONE, entry, i);
         return i;
     }
@@ -163,7 +163,7 @@ final class MapRuns extends PteRuns {
         k.arch.prepNewPage(pfn, true, PteCodec.isTagged(pte));
         frames.setAnonExclusive(pfn, true);
         frames.addRmap(pfn);
-        if (settles(pte, pfn)) {
+        if (hookApplies(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
         words[at] = pte;

@@ -39,8 +39,8 @@ abstract class PteRuns {
     /** {@link Guarantee#SET_IDLE} is not given. */
     final boolean sets;
 
-    /** {@link Guarantee#SET_MAKES_FIRST_TAGS}. */
-    final boolean setsFirstTags;
+    /** {@link Guarantee#SET_INITS_TAGS}. */
+    final boolean setPteInitsTags;
 
     /** The number of PTEs processed by the fast loops. */
     private long alike;
@@ -53,11 +53,11 @@ abstract class PteRuns {
         words = tables.words();
         pages = frames.words();
         sets = !design.contains(Guarantee.SET_IDLE);
-        setsFirstTags = design.contains(Guarantee.SET_MAKES_FIRST_TAGS);
+        setPteInitsTags = design.contains(Guarantee.SET_INITS_TAGS);
     }
 
     /** Counts PTEs processed by a fast loop, and returns the argument. */
-    final int tookAlike(int entries) {
+    final int countBatched(int entries) {
         alike += entries;
         return entries;
     }
@@ -76,12 +76,12 @@ abstract class PteRuns {
     }
 
     /** Whether the {@code set_pte_at} hook may have an effect for this PTE. */
-    boolean settles(long pte, @PfnNo int pfn) {
-        return sets && (!setsFirstTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
+    boolean hookApplies(long pte, @PfnNo int pfn) {
+        return sets && (!setPteInitsTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
     }
 
     /** Whether the {@code set_pte_at} hook is a no-op for PTEs without tag access and for pages already tagged. */
-    boolean settlesTaggedOnly() {
-        return !sets || setsFirstTags;
+    boolean hookAffectsTaggedOnly() {
+        return !sets || setPteInitsTags;
     }
 }

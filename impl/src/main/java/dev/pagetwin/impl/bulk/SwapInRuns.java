@@ -19,18 +19,18 @@ import java.util.Set;
  * Batched and single-page fast paths for swap-in; see {@link PteRuns}.
  *
  * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a batch, so
- * they are read once. {@code slotsWithout} stays valid too, since a batch only frees saved tags.
+ * they are read once. {@code untaggedSlots} stays valid too, since a batch only frees saved tags.
  */
 final class SwapInRuns extends PteRuns {
     /** The allocation cursor of {@link #in}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
-    private final boolean knowsSlotsWithout;
+    private final boolean knowsUntaggedSlots;
     private final boolean onlyRestores;
 
     SwapInRuns(Core k, Set<Guarantee> design) {
         super(k, design);
-        knowsSlotsWithout = design.contains(Guarantee.KNOWS_SLOTS_WITHOUT);
+        knowsUntaggedSlots = design.contains(Guarantee.KNOWS_UNTAGGED_SLOTS);
         onlyRestores = design.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
@@ -44,7 +44,7 @@ final class SwapInRuns extends PteRuns {
      */
     int in(int mm, @VpnNo int va, int most, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean may = onlyRestores && settlesTaggedOnly() && (fault ? faults(mm, vma) : !k.calls.writeLocked(mm));
+        boolean may = onlyRestores && hookAffectsTaggedOnly() && (fault ? faults(mm, vma) : !k.calls.writeLocked(mm));
         frame = firstFrame;
         if (!may) {
             return 0;
@@ -53,14 +53,14 @@ final class SwapInRuns extends PteRuns {
         int n = k.mms.alike(mm, va, room(at, most));
         long first = words[at];
         long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
-        boolean exposes = setsFirstTags && PteCodec.exposesTags(entry);
-        boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.LEAVING);
+        boolean exposes = setPteInitsTags && PteCodec.exposesTags(entry);
+        boolean cache = k.tuning.slotCache() && !swap.any(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
         while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
-            int taken = exposes || !knowsSlotsWithout ? 0 : unkept(at + i, n - i, first, entry, cache);
+            int taken = exposes || !knowsUntaggedSlots ? 0 : unkept(at + i, n - i, first, entry, cache);
             if (taken > 0) {
                 frame = Ids.pfn(frame + taken - 1);
-                i += tookAlike(taken);
+                i += countBatched(taken);
             } else if (inOne(mm, Ids.vpn(va + i), at + i, PteCodec.withPfn(entry, frame), exposes, cache)) {
                 i++;
             } else {
@@ -68,7 +68,7 @@ final class SwapInRuns extends PteRuns {
             }
         }
         swap.left(PteCodec.swapType(first), i, cache);
-        tables.namesAll(mm, firstFrame, Math.min(frame + 1, pages.length) - firstFrame);
+        tables.widenPfnBounds(mm, firstFrame, Math.min(frame + 1, pages.length) - firstFrame);
         tables.changedAll(at, first, entry, i);
         return i;
     }
@@ -103,7 +103,7 @@ final class SwapInRuns extends PteRuns {
             }
             if (slot < from || slot >= until) {
                 from = slot;
-                until = slot + design.slotsWithout(slot);
+                until = slot + design.untaggedSlots(slot);
             }
             if (until == slot) {
                 return i;
@@ -153,7 +153,7 @@ final class SwapInRuns extends PteRuns {
         return VmaFlags.mapped(vma)
                 && !VmaFlags.shared(vma)
                 && VmaFlags.prot(vma).readable()
-                && k.guards.callBegins(mm) == null;
+                && k.guards.canBeginCall(mm) == null;
     }
 
     // ---- a page at a time
@@ -191,11 +191,11 @@ final class SwapInRuns extends PteRuns {
         k.arch.swapRestoreFolio(slot, pfn, 1);
         k.arch.restoreOne(mm, va, pte, slot, pfn);
         frames.addRmap(pfn);
-        if (settles(pte, pfn)) {
+        if (hookApplies(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
         words[at] = pte;
-        tables.namesAll(mm, pfn, 1);
+        tables.widenPfnBounds(mm, pfn, 1);
         tables.changedAll(at, was, pte, 1);
         if (fault) {
             k.arch.doSwapPage(mm, va, pte, slot, pfn);

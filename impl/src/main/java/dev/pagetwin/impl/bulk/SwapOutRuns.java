@@ -44,10 +44,10 @@ final class SwapOutRuns extends PteRuns {
         boolean may = unmapIdle
                 && skipsUntagged
                 && freeClearsFlags
-                && frames.wordsAreAll()
+                && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
-                && letsReclaim(mm)
-                && k.guards.takesSlots(slot, 0) == null;
+                && permitsReclaim(mm)
+                && k.guards.canAllocSlots(slot, 0) == null;
         if (!may) {
             return 0;
         }
@@ -60,7 +60,7 @@ final class SwapOutRuns extends PteRuns {
         while (i < n) {
             int taken = untagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
             swap.taken(device, taken);
-            i += tookAlike(taken);
+            i += countBatched(taken);
             if (i == n || !outOne(at + i, Ids.slot(slot + i))) {
                 break;
             }
@@ -119,7 +119,7 @@ final class SwapOutRuns extends PteRuns {
     // ---- a page at a time
 
     /** Whether reclaim may unmap pages of the address space: no call in progress holds a page table lock. */
-    boolean letsReclaim(int mm) {
+    boolean permitsReclaim(int mm) {
         return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm);
     }
 
@@ -133,7 +133,7 @@ final class SwapOutRuns extends PteRuns {
         boolean takes = ordinary(pte)
                 && frames.isPrivate(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
-                && k.guards.takesSlots(slot, 0) == null;
+                && k.guards.canAllocSlots(slot, 0) == null;
         if (!takes) {
             return false;
         }

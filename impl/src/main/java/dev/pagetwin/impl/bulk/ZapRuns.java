@@ -27,11 +27,11 @@ final class ZapRuns extends PteRuns {
         boolean pins = !k.mms.noPins();
         long first = words[at];
         boolean swapped = PteCodec.isSwap(first);
-        boolean quick = !swapped && !pins && zapIdle && frames.wordsAreAll();
+        boolean quick = !swapped && !pins && zapIdle && frames.wordsHoldAllState();
         int i = 0;
         while (i < n) {
             if (quick && ordinary(words[at + i])) {
-                i += tookAlike(drop(words, at + i, n - i, pages, freeClearsFlags));
+                i += countBatched(drop(words, at + i, n - i, pages, freeClearsFlags));
             }
             if (i == n || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, pins)) {
                 break;

@@ -216,9 +216,9 @@ public final class AddressSpaces {
     }
 
     /** Whether a walker without hardware access and dirty flag updates can make this access without a fault. */
-    public boolean lets(int mm, @VpnNo int va, boolean write) {
+    public boolean permits(int mm, @VpnNo int va, boolean write) {
         long word = ptes[mm * vas + va];
-        return PteCodec.isYoung(word) && (write ? PteCodec.lets(word) : PteCodec.isValid(word));
+        return PteCodec.isYoung(word) && (write ? PteCodec.permits(word) : PteCodec.isValid(word));
     }
 
     /** A hardware read: marks the PTE or PMD young. */
@@ -264,7 +264,7 @@ public final class AddressSpaces {
         int at = mm * leafBytes + (va >> order >> 3);
         int bit = 1 << (va >> order & 7);
         if (value) {
-            tables.becomeHuge(mm, leafStart(Ids.vpn(va)), 1 << order);
+            tables.onPmdMapped(mm, leafStart(Ids.vpn(va)), 1 << order);
         }
         leafCount += (value ? 1 : 0) - ((leaves[at] & bit) != 0 ? 1 : 0);
         leaves[at] = (byte) (value ? leaves[at] | bit : leaves[at] & ~bit);
@@ -276,24 +276,24 @@ public final class AddressSpaces {
     }
 
     /** The number of PMD mappings and PMD migration entries of a folio in all address spaces. */
-    public int leafNames(@PfnNo int head) {
+    public int pmdEntriesOf(@PfnNo int head) {
         return leaves(head, true);
     }
 
     private int leaves(@PfnNo int head, boolean migrating) {
         int n = 0;
         for (int mm = 0; mm < mms && leafCount > 0; mm++) {
-            for (int i = 0; i < leafBytes && tables.mayName(mm, head); i++) {
+            for (int i = 0; i < leafBytes && tables.mayMap(mm, head); i++) {
                 for (int bits = leaves[mm * leafBytes + i] & 0xff; bits != 0; bits &= bits - 1) {
                     int va = (i << 3 | Integer.numberOfTrailingZeros(bits)) << order;
-                    n += leafNames(ptes[mm * vas + va], head, migrating) ? 1 : 0;
+                    n += pmdEntriesOf(ptes[mm * vas + va], head, migrating) ? 1 : 0;
                 }
             }
         }
         return n;
     }
 
-    private static boolean leafNames(long pte, @PfnNo int head, boolean migrating) {
+    private static boolean pmdEntriesOf(long pte, @PfnNo int head, boolean migrating) {
         boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
         return maps || (migrating && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head);
     }

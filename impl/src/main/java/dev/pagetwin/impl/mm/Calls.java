@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
-    public static final int MOST_TRIES = 3;
+    public static final int MAX_TRIES = 3;
 
     private static final CallKind[] KINDS = CallKind.values();
     private static final ZapReason[] REASONS = ZapReason.values();
@@ -320,7 +320,7 @@ public final class Calls {
         if (kind[mm] < 0 || kind[mm] >= KINDS.length || reason[mm] < 0 || reason[mm] >= REASONS.length) {
             return "the call is of no known kind";
         }
-        int most = is(mm, CallKind.RESERVING) ? MOST_TRIES : g.vas() + 1;
+        int most = is(mm, CallKind.RESERVING) ? MAX_TRIES : g.vas() + 1;
         boolean inside = in(va[mm], g.vas())
                 && in(last[mm] + 1, g.vas() + 1)
                 && in(child[mm], g.mms())

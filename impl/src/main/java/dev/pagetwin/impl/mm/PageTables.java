@@ -25,7 +25,7 @@ public class PageTables {
     public static final int BLOCK = 1 << PteCounts.BLOCK;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
-    private static final int MOST_WORDS = 1 << 30;
+    private static final int MAX_WORDS = 1 << 30;
 
     private final int vas;
     private final long[] words;
@@ -47,7 +47,7 @@ public class PageTables {
 
     public PageTables(Geometry geometry) {
         vas = geometry.vas();
-        if ((long) geometry.mms() * vas > MOST_WORDS) {
+        if ((long) geometry.mms() * vas > MAX_WORDS) {
             throw new IllegalArgumentException("mms=" + geometry.mms() + " times vas=" + vas + " is too much");
         }
         words = new long[geometry.mms() * vas];
@@ -84,7 +84,7 @@ public class PageTables {
         int at = mm * vas + va;
         long was = words[at];
         words[at] = word;
-        names(mm, word);
+        widenPfnBounds(mm, word);
         counts.changed(at, was, word);
         if (listener != null) {
             listener.pteWritten(mm, Ids.vpn(va), was, word);
@@ -117,15 +117,15 @@ public class PageTables {
         listener = watched ? value : null;
     }
 
-    private void names(int mm, long word) {
-        int pfn = named(word);
+    private void widenPfnBounds(int mm, long word) {
+        int pfn = pfn(word);
         if (pfn >= 0) {
             lowest[mm] = Math.min(lowest[mm], pfn);
             highest[mm] = Math.max(highest[mm], pfn);
         }
     }
 
-    private static int named(long word) {
+    private static int pfn(long word) {
         if (PteCodec.isPresent(word)) {
             return PteCodec.pfn(word);
         }
@@ -133,7 +133,7 @@ public class PageTables {
     }
 
     /** Whether the address space may have a present PTE or migration entry for the page. */
-    public final boolean mayName(int mm, @PfnNo int pfn) {
+    public final boolean mayMap(int mm, @PfnNo int pfn) {
         return pfn >= lowest[mm] && pfn <= highest[mm];
     }
 
@@ -243,12 +243,12 @@ public class PageTables {
 
     /** The PTE with {@code flags} cleared. */
     protected final long cleared(long word, int flags) {
-        long pte = asks(flags, DIRTY) ? PteCodec.clean(word) : word;
-        return asks(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
+        long pte = hasFlag(flags, DIRTY) ? PteCodec.clean(word) : word;
+        return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
 
     /** Whether {@code flags} includes {@code flag}. */
-    protected boolean asks(int flags, int flag) {
+    protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
     }
 
@@ -286,12 +286,12 @@ public class PageTables {
         int at = at(mm, va);
         long was = words[at];
         words[at] = PteCodec.withoutCont(pte);
-        names(mm, pte);
+        widenPfnBounds(mm, pte);
         counts.changed(at, was, pte);
     }
 
     /** Called when a PMD mapping replaces the PTE table of these pages. */
-    public void becomeHuge(int mm, @VpnNo int va, int count) {}
+    public void onPmdMapped(int mm, @VpnNo int va, int count) {}
 
     /** Clears all page tables of an address space. */
     public final void remove(int mm) {
@@ -323,14 +323,14 @@ public class PageTables {
     /**
      * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code was} to that of
      * {@code is}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped PFNs
-     * to {@link #namesAll}.
+     * to {@link #widenPfnBounds}.
      */
     public final void changedAll(int at, long was, long is, int count) {
         counts.moved(at, PteCounts.kind(was), PteCounts.kind(is), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
-    public final void namesAll(int mm, @PfnNo int first, int count) {
+    public final void widenPfnBounds(int mm, @PfnNo int first, int count) {
         if (count > 0) {
             lowest[mm] = Math.min(lowest[mm], first);
             highest[mm] = Math.max(highest[mm], first + count - 1);
@@ -338,7 +338,7 @@ public class PageTables {
     }
 
     /** Widens the address space's PFN bounds to include those of {@code other}. */
-    public final void namesAllOf(int mm, int other) {
+    public final void inheritPfnBounds(int mm, int other) {
         lowest[mm] = Math.min(lowest[mm], lowest[other]);
         highest[mm] = Math.max(highest[mm], highest[other]);
     }
@@ -363,7 +363,7 @@ public class PageTables {
     /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */
     public final String miscounted() {
         for (int at = 0; at < words.length; at++) {
-            int pfn = named(words[at]);
+            int pfn = pfn(words[at]);
             if (pfn >= 0 && (pfn < lowest[at / vas] || pfn > highest[at / vas])) {
                 return "mm " + at / vas + ": refers to pfn " + pfn + ", outside its PFN bounds";
             }

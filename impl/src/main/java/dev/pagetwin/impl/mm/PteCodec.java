@@ -176,8 +176,8 @@ public final class PteCodec {
 
     /** {@code pte_wrprotect}. Preserves dirty and young. */
     public static long wrprotect(long pte) {
-        long closed = (pte & DBM) == 0 ? pte : (pte & ~DBM) | RDONLY | (isDirty(pte) ? DIRTY : 0);
-        return closed & ~CONT;
+        long readOnly = (pte & DBM) == 0 ? pte : (pte & ~DBM) | RDONLY | (isDirty(pte) ? DIRTY : 0);
+        return readOnly & ~CONT;
     }
 
     // ---- fault-on-access PTEs
@@ -262,7 +262,7 @@ public final class PteCodec {
     }
 
     /** Whether hardware can write without a fault or a PTE update. */
-    public static boolean lets(long pte) {
+    public static boolean permits(long pte) {
         return isValid(pte) && (pte & RDONLY) == 0;
     }
 
@@ -287,13 +287,13 @@ public final class PteCodec {
     }
 
     /** A present PTE with its PFN masked out. */
-    public static long butPfn(long pte) {
+    public static long withoutPfn(long pte) {
         return pte & ~(PFN_MASK << PFN_SHIFT);
     }
 
     /** {@code pte} with the PFN of {@code other}. Both must be present. */
     public static long withPfnOf(long pte, long other) {
-        return butPfn(pte) | (other & PFN_MASK << PFN_SHIFT);
+        return withoutPfn(pte) | (other & PFN_MASK << PFN_SHIFT);
     }
 
     /** Whether {@code pte} is a swap entry on the same swap device as {@code swap}. */

@@ -31,7 +31,7 @@ final class PteCounts {
     private final int[] groups;
 
     /** Scratch counters for {@link #malformed}, allocated on first use. */
-    private @MonotonicNonNull PteCounts anew;
+    private @MonotonicNonNull PteCounts recounted;
 
     PteCounts(int words) {
         blocks = new short[((words - 1 >> BLOCK) + 1) << KINDS];
@@ -117,8 +117,8 @@ final class PteCounts {
 
     /** Describes an inconsistent counter, or returns an empty string. */
     String malformed(long[] words) {
-        PteCounts own = anew == null ? new PteCounts(words.length) : anew;
-        anew = own;
+        PteCounts own = recounted == null ? new PteCounts(words.length) : recounted;
+        recounted = own;
         own.recount(words);
         for (int i = 0; i < blocks.length; i++) {
             if ((i & 3) != 0 && blocks[i] != own.blocks[i]) {

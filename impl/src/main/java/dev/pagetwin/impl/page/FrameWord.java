@@ -71,14 +71,14 @@ public final class FrameWord {
 
     // ---- mprotect
 
-    /** The mask for {@link #asWanted}, given the access that the new PTE allows. */
-    public static long wanting(boolean exposesTags, boolean writable) {
+    /** The mask for {@link #hasRequiredBits}, given the access that the new PTE allows. */
+    public static long requiredBits(boolean exposesTags, boolean writable) {
         return FrameWords.ORDER | (exposesTags ? MTE_TAGGED : 0) | (writable ? ANON_EXCLUSIVE : 0);
     }
 
-    /** Whether the page is order-0, and tagged and exclusive where the {@link #wanting} mask requires it. */
-    public static boolean asWanted(long word, long wanting) {
-        return (word & wanting) == (wanting & (MTE_TAGGED | ANON_EXCLUSIVE));
+    /** Whether the page is order-0, and tagged and exclusive where the {@link #requiredBits} mask requires it. */
+    public static boolean hasRequiredBits(long word, long requiredBits) {
+        return (word & requiredBits) == (requiredBits & (MTE_TAGGED | ANON_EXCLUSIVE));
     }
 
     // ---- new

@@ -15,7 +15,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  *   <tr><td>12 to 14</td><td>folio lock owner</td></tr>
  *   <tr><td>15</td><td>{@code PageKsm}</td></tr>
  *   <tr><td>16 to 19</td><td>data</td></tr>
- *   <tr><td>20 to 27</td><td>{@code _refcount}; {@value #ELSEWHERE} means that it is in the overflow map</td></tr>
+ *   <tr><td>20 to 27</td><td>{@code _refcount}; {@value #OVERFLOWED} means that it is in the overflow map</td></tr>
  *   <tr><td>28 to 35</td><td>{@code _mapcount}, likewise</td></tr>
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
@@ -39,7 +39,7 @@ final class FrameWords {
     static final long COUNTS = 0xffffL << REFERENCES;
     static final long SLOT = -1L << 36;
 
-    private static final int ELSEWHERE = 255;
+    private static final int OVERFLOWED = 255;
 
     final long[] words;
     private final IntIntHashMap references = new IntIntHashMap();
@@ -106,28 +106,28 @@ final class FrameWords {
     }
 
     int count(int i, int which) {
-        int n = (int) (words[i] >>> which) & ELSEWHERE;
-        return n == ELSEWHERE ? wide(which).get(i) : n;
+        int n = (int) (words[i] >>> which) & OVERFLOWED;
+        return n == OVERFLOWED ? wide(which).get(i) : n;
     }
 
     void setCount(int i, int which, int value) {
-        long others = words[i] & ~((long) ELSEWHERE << which);
-        if (isElsewhere(i, which)) {
+        long others = words[i] & ~((long) OVERFLOWED << which);
+        if (hasOverflowed(i, which)) {
             wide(which).removeKey(i);
         }
-        if (value >= 0 && value < ELSEWHERE) {
+        if (value >= 0 && value < OVERFLOWED) {
             words[i] = others | (long) value << which;
         } else {
-            words[i] = others | (long) ELSEWHERE << which;
+            words[i] = others | (long) OVERFLOWED << which;
             wide(which).put(i, value);
         }
     }
 
     /** Adds to a count and returns the new value. */
     int add(int i, int which, int more) {
-        int n = (int) (words[i] >>> which) & ELSEWHERE;
+        int n = (int) (words[i] >>> which) & OVERFLOWED;
         int sum = n + more;
-        if (n == ELSEWHERE || sum < 0 || sum >= ELSEWHERE) {
+        if (n == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
             sum = count(i, which) + more;
             setCount(i, which, sum);
         } else {
@@ -137,13 +137,13 @@ final class FrameWords {
     }
 
     /** Whether both counts can be incremented without using the overflow maps. */
-    static boolean countsAreNear(long word) {
-        return (word >>> REFERENCES & ELSEWHERE) < ELSEWHERE - 1 && (word >>> MAPPINGS & ELSEWHERE) < ELSEWHERE - 1;
+    static boolean countsFitInline(long word) {
+        return (word >>> REFERENCES & OVERFLOWED) < OVERFLOWED - 1 && (word >>> MAPPINGS & OVERFLOWED) < OVERFLOWED - 1;
     }
 
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
     void keep(int i, long kept) {
-        if (!countsAreNear(words[i])) {
+        if (!countsFitInline(words[i])) {
             setCount(i, REFERENCES, 0);
             setCount(i, MAPPINGS, 0);
         }
@@ -161,7 +161,7 @@ final class FrameWords {
         out.put(words);
         for (int i = 0; i < words.length && !(references.isEmpty() && mappings.isEmpty()); i++) {
             for (int which = REFERENCES; which <= MAPPINGS; which += MAPPINGS - REFERENCES) {
-                if (isElsewhere(i, which)) {
+                if (hasOverflowed(i, which)) {
                     out.put(new long[] {wide(which).get(i)});
                 }
             }
@@ -177,7 +177,7 @@ final class FrameWords {
         for (int i = 0; i < words.length; i++) {
             large += order(i) == 0 ? 0 : 1;
             for (int which = REFERENCES; which <= MAPPINGS; which += MAPPINGS - REFERENCES) {
-                if (isElsewhere(i, which)) {
+                if (hasOverflowed(i, which)) {
                     in.get(count);
                     wide(which).put(i, (int) count[0]);
                 }
@@ -185,7 +185,7 @@ final class FrameWords {
         }
     }
 
-    private boolean isElsewhere(int i, int which) {
-        return ((words[i] >>> which) & ELSEWHERE) == ELSEWHERE;
+    private boolean hasOverflowed(int i, int which) {
+        return ((words[i] >>> which) & OVERFLOWED) == OVERFLOWED;
     }
 }

@@ -50,7 +50,7 @@ public final class Frames {
     /** Whether tag storage is reserved for each frame. Empty without dynamic tag storage. */
     private final byte[] reserved;
 
-    private final @Nullable Interconnect wires;
+    private final @Nullable Interconnect interconnect;
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
@@ -65,8 +65,8 @@ public final class Frames {
         pincount = new SparseIntArray(n, 0);
         migrationTo = new SparseIntArray(n, Ids.NO_PFN);
         tags = new TagMemory(geometry);
-        wires = geometry.regions().isEmpty() ? null : new Interconnect(geometry);
-        reserved = new byte[wires == null ? 0 : n];
+        interconnect = geometry.regions().isEmpty() ? null : new Interconnect(geometry);
+        reserved = new byte[interconnect == null ? 0 : n];
         if (geometry.slots() - 1 > FrameWords.LAST_SLOT) {
             throw new IllegalArgumentException(
                     geometry.slots() + " slots, expected " + (FrameWords.LAST_SLOT + 1) + " at most");
@@ -244,7 +244,7 @@ public final class Frames {
     }
 
     /** Whether no page is pinned or has a migration destination, so that {@link #words} holds all page metadata. */
-    public boolean wordsAreAll() {
+    public boolean wordsHoldAllState() {
         return pincount.none() && migrationTo.none();
     }
 
@@ -265,7 +265,7 @@ public final class Frames {
             return false;
         }
         words[pfn] = word & ~(long) ANON_EXCLUSIVE;
-        if (FrameWords.countsAreNear(word)) {
+        if (FrameWords.countsFitInline(word)) {
             words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
         } else {
             frames.add(pfn, FrameWords.REFERENCES, 1);
@@ -298,8 +298,8 @@ public final class Frames {
     /** Equivalent to a userspace tag store to each granule of the page. */
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
-        if (wires != null) {
-            spoilData(wires, pfn);
+        if (interconnect != null) {
+            corruptData(interconnect, pfn);
         }
     }
 
@@ -400,8 +400,8 @@ public final class Frames {
     public void setData(@PfnNo int pfn, int value) {
         note(pfn);
         frames.setData(pfn, value);
-        if (wires != null) {
-            spoilTags(wires, pfn);
+        if (interconnect != null) {
+            corruptTags(interconnect, pfn);
         }
     }
 
@@ -423,7 +423,7 @@ public final class Frames {
     }
 
     /** A data write to a tag storage frame corrupts the valid tags in it. */
-    private void spoilTags(Interconnect to, @PfnNo int pfn) {
+    private void corruptTags(Interconnect to, @PfnNo int pfn) {
         for (int i = to.firstHeld(pfn); i < to.lastHeld(pfn); i++) {
             for (int granule = 0; has(Ids.pfn(i), MTE_TAGGED) && granule < granules; granule++) {
                 tags.set(Ids.pfn(i), granule, NOISE);
@@ -432,7 +432,7 @@ public final class Frames {
     }
 
     /** A tag write corrupts the data in its tag storage frame, if that is allocated. */
-    private void spoilData(Interconnect to, @PfnNo int pfn) {
+    private void corruptData(Interconnect to, @PfnNo int pfn) {
         int holder = to.holder(pfn);
         if (holder >= 0 && has(Ids.pfn(holder), ALLOCATED)) {
             frames.setData(holder, NOISE);
@@ -453,8 +453,8 @@ public final class Frames {
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         note(pfn);
         tags.set(pfn, granule, tag);
-        if (wires != null) {
-            spoilData(wires, pfn);
+        if (interconnect != null) {
+            corruptData(interconnect, pfn);
         }
     }
 
@@ -485,8 +485,8 @@ public final class Frames {
     }
 
     private void reportTagsWritten(@PfnNo int pfn) {
-        if (wires != null) {
-            spoilData(wires, pfn);
+        if (interconnect != null) {
+            corruptData(interconnect, pfn);
         }
         if (listener != null) {
             listener.tagsWritten(pfn);

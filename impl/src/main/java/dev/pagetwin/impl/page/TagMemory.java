@@ -39,8 +39,8 @@ public final class TagMemory {
 
     private final int chunkShift;
     private byte[][] chunks = new byte[0][];
-    private int pieces;
-    private int freePiece = END;
+    private int objects;
+    private int freeObject = END;
     private int used;
 
     TagMemory(Geometry geometry) {
@@ -71,8 +71,8 @@ public final class TagMemory {
         if (direct) {
             return NibbleTags.get(flat, pfn * tagBytes, granule);
         }
-        int piece = where[pfn];
-        return piece < 0 ? ~piece : NibbleTags.get(chunk(piece), base(piece), granule);
+        int object = where[pfn];
+        return object < 0 ? ~object : NibbleTags.get(chunk(object), base(object), granule);
     }
 
     void set(@PfnNo int pfn, int granule, int tag) {
@@ -80,9 +80,9 @@ public final class TagMemory {
         if (direct) {
             NibbleTags.set(flat, pfn * tagBytes, granule, tag);
         } else if (where[pfn] != ~(tag & 0xf)) {
-            int piece = piece(pfn);
-            NibbleTags.set(chunk(piece), base(piece), granule, tag);
-            if (granule == granules - 1 && isAlike(chunk(piece), base(piece), tag & 0xf)) {
+            int object = object(pfn);
+            NibbleTags.set(chunk(object), base(object), granule, tag);
+            if (granule == granules - 1 && isUniform(chunk(object), base(object), tag & 0xf)) {
                 fill(pfn, tag & 0xf);
             }
         }
@@ -95,22 +95,22 @@ public final class TagMemory {
             System.arraycopy(flat, pfn * tagBytes, packed, 0, tagBytes);
             return;
         }
-        int piece = where[pfn];
-        if (piece < 0) {
-            System.arraycopy(alike[~piece], 0, packed, 0, tagBytes);
+        int object = where[pfn];
+        if (object < 0) {
+            System.arraycopy(alike[~object], 0, packed, 0, tagBytes);
         } else {
-            System.arraycopy(chunk(piece), base(piece), packed, 0, tagBytes);
+            System.arraycopy(chunk(object), base(object), packed, 0, tagBytes);
         }
     }
 
     void write(@PfnNo int pfn, byte[] packed) {
         if (direct) {
             System.arraycopy(packed, 0, flat, pfn * tagBytes, tagBytes);
-        } else if (isAlike(packed, 0, packed[0] & 0xf)) {
+        } else if (isUniform(packed, 0, packed[0] & 0xf)) {
             fill(pfn, packed[0] & 0xf);
         } else {
-            int piece = pieceFor(pfn);
-            System.arraycopy(packed, 0, chunk(piece), base(piece), tagBytes);
+            int object = objectFor(pfn);
+            System.arraycopy(packed, 0, chunk(object), base(object), tagBytes);
         }
     }
 
@@ -128,48 +128,48 @@ public final class TagMemory {
         } else if (where[from] < 0) {
             fill(to, ~where[from]);
         } else if (to != from) {
-            int piece = pieceFor(to);
-            System.arraycopy(chunk(where[from]), base(where[from]), chunk(piece), base(piece), tagBytes);
+            int object = objectFor(to);
+            System.arraycopy(chunk(where[from]), base(where[from]), chunk(object), base(object), tagBytes);
         }
     }
 
     /** Sets all granules to one tag and frees the slab object. */
     private void fill(@PfnNo int pfn, int tag) {
-        int piece = where[pfn];
+        int object = where[pfn];
         where[pfn] = ~tag;
-        if (piece >= 0) {
-            link(piece, freePiece);
-            freePiece = piece;
+        if (object >= 0) {
+            link(object, freeObject);
+            freeObject = object;
             used--;
         }
     }
 
-    private boolean isAlike(byte[] packed, int from, int tag) {
+    private boolean isUniform(byte[] packed, int from, int tag) {
         return Arrays.equals(packed, from, from + tagBytes, alike[tag], 0, tagBytes);
     }
 
     // ---- the slab
 
-    private byte[] chunk(int piece) {
-        return chunks[piece >> chunkShift];
+    private byte[] chunk(int object) {
+        return chunks[object >> chunkShift];
     }
 
-    private int base(int piece) {
-        return (piece & (1 << chunkShift) - 1) * tagBytes;
+    private int base(int object) {
+        return (object & (1 << chunkShift) - 1) * tagBytes;
     }
 
     /** The frame's slab object, allocated and filled with its tags if needed. */
-    private int piece(@PfnNo int pfn) {
+    private int object(@PfnNo int pfn) {
         int tag = ~where[pfn];
-        int piece = pieceFor(pfn);
+        int object = objectFor(pfn);
         if (tag >= 0) {
-            System.arraycopy(alike[tag], 0, chunk(piece), base(piece), tagBytes);
+            System.arraycopy(alike[tag], 0, chunk(object), base(object), tagBytes);
         }
-        return piece;
+        return object;
     }
 
     /** The frame's slab object, allocated uninitialised if needed. */
-    private int pieceFor(@PfnNo int pfn) {
+    private int objectFor(@PfnNo int pfn) {
         if (where[pfn] < 0) {
             where[pfn] = take();
         }
@@ -178,33 +178,33 @@ public final class TagMemory {
 
     private int take() {
         used++;
-        if (freePiece != END) {
-            int piece = freePiece;
-            freePiece = linked(piece);
-            return piece;
+        if (freeObject != END) {
+            int object = freeObject;
+            freeObject = linked(object);
+            return object;
         }
-        int piece = pieces++;
-        int at = piece >> chunkShift;
+        int object = objects++;
+        int at = object >> chunkShift;
         if (at == chunks.length) {
             byte[][] more = new byte[at + 1][0];
             System.arraycopy(chunks, 0, more, 0, at);
             more[at] = new byte[tagBytes << chunkShift];
             chunks = more;
         }
-        return piece;
+        return object;
     }
 
-    private void link(int piece, int next) {
-        byte[] chunk = chunk(piece);
-        int base = base(piece);
+    private void link(int object, int next) {
+        byte[] chunk = chunk(object);
+        int base = base(object);
         for (int i = 0; i < LINK_BYTES; i++) {
             chunk[base + i] = (byte) (next >>> 8 * i);
         }
     }
 
-    private int linked(int piece) {
-        byte[] chunk = chunk(piece);
-        int base = base(piece);
+    private int linked(int object) {
+        byte[] chunk = chunk(object);
+        int base = base(object);
         int next = 0;
         for (int i = 0; i < LINK_BYTES; i++) {
             next |= (chunk[base + i] & 0xff) << 8 * i;
@@ -215,7 +215,7 @@ public final class TagMemory {
     // ---- inspection
 
     /** The number of frames whose tags are stored per granule. */
-    public int pieces() {
+    public int objects() {
         return direct ? frames : used;
     }
 
@@ -235,27 +235,27 @@ public final class TagMemory {
 
     /** Describes an inconsistency in the slab, or returns an empty string. */
     public String malformed() {
-        boolean[] seen = new boolean[pieces];
+        boolean[] seen = new boolean[objects];
         int held = 0;
         for (int pfn = 0; pfn < where.length; pfn++) {
-            int piece = where[pfn];
-            if (piece < -16 || piece >= pieces || (piece >= 0 && seen[piece])) {
+            int object = where[pfn];
+            if (object < -16 || object >= objects || (object >= 0 && seen[object])) {
                 return "pfn " + pfn + ": its tag slab object is out of range or shared";
             }
-            if (piece >= 0) {
-                seen[piece] = true;
+            if (object >= 0) {
+                seen[object] = true;
                 held++;
             }
         }
         int free = 0;
-        for (int piece = freePiece; piece != END; piece = linked(piece)) {
-            if (piece < 0 || piece >= pieces || seen[piece]) {
-                return "tag memory: object " + piece + " is free, but in use or free twice, or does not exist";
+        for (int object = freeObject; object != END; object = linked(object)) {
+            if (object < 0 || object >= objects || seen[object]) {
+                return "tag memory: object " + object + " is free, but in use or free twice, or does not exist";
             }
-            seen[piece] = true;
+            seen[object] = true;
             free++;
         }
-        return held == used && held + free == pieces ? "" : "tag memory: leaked slab object";
+        return held == used && held + free == objects ? "" : "tag memory: leaked slab object";
     }
 
     // ---- snapshots, in which the tags are dense

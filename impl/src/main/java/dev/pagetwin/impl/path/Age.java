@@ -30,7 +30,7 @@ public class Age extends KernelPath {
 
     /** {@code folio_referenced_one}. */
     public long reference(int mm, @VpnNo int va) {
-        Rejection no = k.guards.takesEntry(mm, va);
+        Rejection no = k.guards.canUnmapPte(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -38,7 +38,7 @@ public class Age extends KernelPath {
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int other = Ids.vpn(i);
             if (no == null && maps(mm, other, head)) {
-                no = k.guards.takesEntry(mm, other);
+                no = k.guards.canUnmapPte(mm, other);
                 no = no == null ? k.guards.notLocked(mm, other, 1) : no;
             }
         }
@@ -73,13 +73,13 @@ public class Age extends KernelPath {
         int n = batch.whole(mm, va, false);
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean sole = k.frames.folioMapcount(pfn) == n;
-        boolean meanwhile = races && sole && anyYoung(mm, va, n);
-        if (races && !meanwhile) {
+        boolean racingWrite = races && sole && anyYoung(mm, va, n);
+        if (races && !racingWrite) {
             k.mms.markDirty(mm, va);
         }
         if (sole && anyYoung(mm, va, n)) {
             k.mms.tables().clearYoungDirtyAll(mm, va, n, PageTables.YOUNG, one -> {
-                if (meanwhile && one == va) {
+                if (racingWrite && one == va) {
                     k.mms.markDirty(mm, va);
                 }
             });
@@ -88,7 +88,7 @@ public class Age extends KernelPath {
     }
 
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         no = no == null ? k.guards.notLocked(mm, va, 1) : no;
         if (no != null) {
             return no;

@@ -166,7 +166,7 @@ public class Batch extends KernelPath {
 
     /** {@code change_present_ptes}: stops at the first page that needs tag initialisation. */
     public long protect(int mm) {
-        Rejection no = mprotect.entryBegins(mm);
+        Rejection no = mprotect.canChangePte(mm);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -175,7 +175,7 @@ public class Batch extends KernelPath {
         int n = run(mm, va, k.calls.last(mm), true);
         long target = n == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         int ready = 0;
-        while (ready < n && !mprotect.needsFirstTags(PteCodec.advance(target, ready))) {
+        while (ready < n && !mprotect.needsTagInit(PteCodec.advance(target, ready))) {
             ready++;
         }
         if (ready < 2) {
@@ -191,10 +191,11 @@ public class Batch extends KernelPath {
 
     /** {@code commit_anon_folio_batch}: installs the leading PTEs with equal write permission. Returns their number. */
     private int install(int mm, @VpnNo int va, long was, byte vma, int most) {
-        long pte = k.mapping.closed(mprotect.changed(was, vma));
+        long pte = k.mapping.withStorageCheck(mprotect.changed(was, vma));
         int n = 0;
         while (n < most
-                && k.mapping.closed(mprotect.changed(PteCodec.advance(was, n), vma)) == PteCodec.advance(pte, n)) {
+                && k.mapping.withStorageCheck(mprotect.changed(PteCodec.advance(was, n), vma))
+                        == PteCodec.advance(pte, n)) {
             k.mapping.syncTags(mm, Ids.vpn(va + n), PteCodec.advance(pte, n));
             n++;
         }
@@ -220,7 +221,7 @@ public class Batch extends KernelPath {
 
     /** {@code madvise_free_pte_range}, for a whole large folio, and {@code madvise_free_huge_pmd}. */
     public long free(int mm, @VpnNo int va) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         no = no == null ? k.guards.notLocked(mm, va, 1) : no;
         if (no != null) {
             return ResultCode.rejected(no);
@@ -231,9 +232,9 @@ public class Batch extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean cached = k.frames.cached(pfn);
-        boolean asks = cached || k.frames.dirty(pfn);
+        boolean needsLock = cached || k.frames.dirty(pfn);
         boolean stays = cached && !k.release.canFreeSwap(pfn);
-        if (k.frames.folioMapcount(pfn) == n && !stays && !(asks && k.frames.locked(pfn))) {
+        if (k.frames.folioMapcount(pfn) == n && !stays && !(needsLock && k.frames.locked(pfn))) {
             if (cached) {
                 k.release.deleteFromSwapCache(pfn);
             }

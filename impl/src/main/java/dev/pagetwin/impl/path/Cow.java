@@ -19,7 +19,7 @@ public class Cow extends KernelPath {
     }
 
     protected @Nullable Rejection guard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }

@@ -14,7 +14,7 @@ public class Exit extends KernelPath {
     }
 
     public long exit(int mm) {
-        Rejection no = k.guards.callBegins(mm);
+        Rejection no = k.guards.canBeginCall(mm);
         if (no != null) {
             return ResultCode.rejected(no);
         }

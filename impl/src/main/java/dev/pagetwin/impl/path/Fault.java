@@ -32,7 +32,7 @@ public class Fault extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, boolean write, @PfnNo int pfn) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         if (no != null) {
             return no;
         }

@@ -11,8 +11,8 @@ public class FlushSlot extends KernelPath {
     }
 
     public long flushSlot(@SlotNo int slot) {
-        if (!k.swap.returning(slot)) {
-            return ResultCode.rejected(Rejection.SLOT_NOT_RETURNING);
+        if (!k.swap.inSlotCache(slot)) {
+            return ResultCode.rejected(Rejection.NOT_IN_SLOT_CACHE);
         }
         free(slot);
         return ResultCode.OK;

@@ -19,7 +19,7 @@ public class Fork extends KernelPath {
     }
 
     public long fork(int mm, int child) {
-        Rejection no = k.guards.callBegins(mm);
+        Rejection no = k.guards.canBeginCall(mm);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -54,7 +54,7 @@ public class Fork extends KernelPath {
      *
      * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
      */
-    public long entry(int mm, boolean dupFails) {
+    public long copyPte(int mm, boolean dupFails) {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
@@ -77,7 +77,7 @@ public class Fork extends KernelPath {
             return ResultCode.rejected(Rejection.PINNED);
         }
         if (swapped && (dupFails || !duplicate(k.swap.slot(pte)))) {
-            return giveUp(mm, child);
+            return abort(mm, child);
         }
         if (swapped) {
             copySwap(mm, child, va, pte);
@@ -97,7 +97,7 @@ public class Fork extends KernelPath {
         return k.mapping.staysExclusive(pfn);
     }
 
-    protected long giveUp(int mm, int child) {
+    protected long abort(int mm, int child) {
         k.calls.end(mm);
         k.zap.begin(child, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);
         return ResultCode.failed(Errno.ENOMEM);

@@ -37,7 +37,7 @@ public class ForkCopy extends Fork {
         }
         int child = k.calls.child(mm);
         if (to == Ids.NO_PFN) {
-            return giveUp(mm, child);
+            return abort(mm, child);
         }
         byte vma = k.mms.vma(child, va);
         k.pages.alloc(to, false, VmaFlags.mte(vma));

@@ -14,7 +14,7 @@ public class FreeSwap extends KernelPath {
 
     public long freeSwap(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = k.guards.cachedAndQuiet(pfn);
+        Rejection no = k.guards.cachedAndIdle(pfn);
         if (no != null) {
             return ResultCode.rejected(no);
         }

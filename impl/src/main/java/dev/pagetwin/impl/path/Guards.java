@@ -23,7 +23,7 @@ public final class Guards {
     }
 
     /** Requires that the address space exists and its {@code mmap_lock} is free. */
-    public @Nullable Rejection callBegins(int mm) {
+    public @Nullable Rejection canBeginCall(int mm) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -31,13 +31,13 @@ public final class Guards {
     }
 
     /** Requires a present PTE, not a PMD mapping, whose page table lock is free. */
-    public @Nullable Rejection takesEntry(int mm, @VpnNo int va) {
-        Rejection no = takesAnyEntry(mm, va);
+    public @Nullable Rejection canUnmapPte(int mm, @VpnNo int va) {
+        Rejection no = canUnmapPteOrPmd(mm, va);
         return no == null && k.mms.leaf(mm, va) ? Rejection.PMD_MAPPED : no;
     }
 
-    /** Like {@link #takesEntry}, but also accepts a PMD mapping. */
-    public @Nullable Rejection takesAnyEntry(int mm, @VpnNo int va) {
+    /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
+    public @Nullable Rejection canUnmapPteOrPmd(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -60,9 +60,9 @@ public final class Guards {
         return len >= 1 && len <= k.geometry.vas() - va;
     }
 
-    /** Requires {@link #callBegins} and a range fully covered by VMAs. */
-    public @Nullable Rejection rangeCallBegins(int mm, @VpnNo int va, int len) {
-        Rejection no = callBegins(mm);
+    /** Requires {@link #canBeginCall} and a range fully covered by VMAs. */
+    public @Nullable Rejection canBeginRangeCall(int mm, @VpnNo int va, int len) {
+        Rejection no = canBeginCall(mm);
         if (no != null) {
             return no;
         }
@@ -77,9 +77,9 @@ public final class Guards {
         return null;
     }
 
-    /** Requires {@link #rangeCallBegins} and a naturally aligned, private range with uniform VMA flags. */
+    /** Requires {@link #canBeginRangeCall} and a naturally aligned, private range with uniform VMA flags. */
     public @Nullable Rejection alignedRange(int mm, @VpnNo int va, int order) {
-        Rejection no = rangeCallBegins(mm, va, 1 << order);
+        Rejection no = canBeginRangeCall(mm, va, 1 << order);
         if (no != null) {
             return no;
         }
@@ -124,9 +124,9 @@ public final class Guards {
         return allocates(pfn, order, VmaFlags.mte(k.mms.vma(mm, va)));
     }
 
-    /** Requires {@link #callBegins} and a range without VMAs. */
-    public @Nullable Rejection mmapBegins(int mm, @VpnNo int va, int len) {
-        Rejection no = callBegins(mm);
+    /** Requires {@link #canBeginCall} and a range without VMAs. */
+    public @Nullable Rejection canBeginMmap(int mm, @VpnNo int va, int len) {
+        Rejection no = canBeginCall(mm);
         if (no != null) {
             return no;
         }
@@ -142,14 +142,14 @@ public final class Guards {
         return len >= 1 && len <= k.geometry.offsets() - off;
     }
 
-    /** Requires {@link #callBegins} and a VMA at the page. */
-    public @Nullable Rejection faultBegins(int mm, @VpnNo int va) {
-        return rangeCallBegins(mm, va, 1);
+    /** Requires {@link #canBeginCall} and a VMA at the page. */
+    public @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
+        return canBeginRangeCall(mm, va, 1);
     }
 
-    /** Requires {@link #faultBegins} and a private VMA. */
-    public @Nullable Rejection privateFaultBegins(int mm, @VpnNo int va) {
-        Rejection no = faultBegins(mm, va);
+    /** Requires {@link #canBeginFault} and a private VMA. */
+    public @Nullable Rejection canBeginPrivateFault(int mm, @VpnNo int va) {
+        Rejection no = canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -171,7 +171,7 @@ public final class Guards {
             return Rejection.NOT_ALIGNED;
         }
         for (int i = 0; pfn != Ids.NO_PFN && tagged && i < 1 << order; i++) {
-            if (!k.pages.takesTagged(Ids.pfn(pfn + i))) {
+            if (!k.pages.allowsTaggedAlloc(Ids.pfn(pfn + i))) {
                 return Rejection.NOT_TAGGABLE;
             }
         }
@@ -181,7 +181,7 @@ public final class Guards {
             }
         }
         for (int i = 0; pfn != Ids.NO_PFN && i < 1 << order; i++) {
-            if (k.pages.withheld(Ids.pfn(pfn + i))) {
+            if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
                 return Rejection.HOLDS_TAGS;
             }
         }
@@ -205,13 +205,13 @@ public final class Guards {
      * {@code get_swap_pages}: requires {@link #allocatesSlots} on an enabled swap device, and no space at a higher
      * priority.
      */
-    public @Nullable Rejection takesSlots(@SlotNo int slot, int order) {
+    public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
         boolean on = slot == Ids.NO_SLOT ? anyOn() : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
         if (!on) {
             return Rejection.SWAP_NOT_ON;
         }
         Rejection no = allocatesSlots(slot, order);
-        return no == null && slot != Ids.NO_SLOT && roomBefore(slot, order)
+        return no == null && slot != Ids.NO_SLOT && higherPriorityHasRoom(slot, order)
                 ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
                 : no;
     }
@@ -225,21 +225,23 @@ public final class Guards {
         return on;
     }
 
-    private boolean roomBefore(@SlotNo int slot, int order) {
+    private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
         ControlGroup group = k.geometry.group();
         int end = k.geometry.swapDeviceOf(slot);
         for (int device = group.firstDevice(); group.hasDevice(end) && device < end; device++) {
-            if (k.swap.deviceState(device) == SwapDeviceState.ON && !k.swap.full(device) && roomIn(device, order)) {
+            if (k.swap.deviceState(device) == SwapDeviceState.ON
+                    && !k.swap.full(device)
+                    && deviceHasRoom(device, order)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean roomIn(int device, int order) {
+    private boolean deviceHasRoom(int device, int order) {
         ControlGroup group = k.geometry.group();
         for (int i = 0; i < group.places(); i += 1 << order) {
-            if (allocatesSlots(k.geometry.slot(device, group.firstPlace() + i), order) == null) {
+            if (allocatesSlots(k.geometry.slot(device, group.firstSwapOffset() + i), order) == null) {
                 return true;
             }
         }
@@ -247,7 +249,7 @@ public final class Guards {
     }
 
     /** Requires an unlocked swap cache page that is not under writeback. */
-    public @Nullable Rejection cachedAndQuiet(@PfnNo int pfn) {
+    public @Nullable Rejection cachedAndIdle(@PfnNo int pfn) {
         if (k.frames.free(pfn)) {
             return Rejection.PAGE_FREE;
         }

@@ -17,7 +17,7 @@ public class Ksm extends KernelPath {
     }
 
     private @Nullable Rejection finds(int mm, @VpnNo int va) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -78,7 +78,7 @@ public class Ksm extends KernelPath {
         byte vma = k.mms.vma(mm, va);
         getMerged(to);
         k.mapping.map(mm, va, PteCodec.present(to, VmaFlags.prot(vma).min(Prot.RO), VmaFlags.mte(vma), false));
-        letGo(pte);
+        dropOldMapping(pte);
         return ResultCode.OK;
     }
 
@@ -124,7 +124,7 @@ public class Ksm extends KernelPath {
     }
 
     /** Drops the mapping of the replaced page. */
-    protected void letGo(long pte) {
+    protected void dropOldMapping(long pte) {
         k.release.keepDirty(pte, PteCodec.pfn(pte));
         k.release.unmap(PteCodec.pfn(pte));
     }
@@ -150,7 +150,7 @@ public class Ksm extends KernelPath {
         }
         byte vma = k.mms.vma(mm, va);
         k.mms.setPte(mm, va, PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma)));
-        letGo(pte);
+        dropOldMapping(pte);
         return ResultCode.OK;
     }
 

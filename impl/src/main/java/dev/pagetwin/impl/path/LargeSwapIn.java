@@ -86,7 +86,7 @@ public class LargeSwapIn extends KernelPath {
             no = k.guards.reads(Ids.slot(first + i));
         }
         for (int i = 0; no == null && bypass && i < 1 << order; i++) {
-            no = swapIn.readsPast(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
+            no = swapIn.bypassesSwapCache(Ids.slot(first + i)) ? null : Rejection.NO_BYPASS;
         }
         return no;
     }
@@ -114,7 +114,7 @@ public class LargeSwapIn extends KernelPath {
         int pages = k.frames.pages(pfn);
         int before = pfn - head;
         boolean held = bypass || k.frames.slot(pfn) == slot;
-        if (held && entriesUnchanged(mm, va - before, slot - before, pages)) {
+        if (held && ptesSame(mm, va - before, slot - before, pages)) {
             k.calls.end(mm);
             mapFolio(mm, Ids.vpn(va - before), Ids.slot(slot - before), head, bypass);
             return ResultCode.OK;
@@ -125,7 +125,7 @@ public class LargeSwapIn extends KernelPath {
             unclaim(Ids.slot(slot - before), pages);
             return ResultCode.failed(Errno.EAGAIN);
         }
-        if (!held || !swapIn.entryUnchanged(mm, va, slot) || inUse(pfn)) {
+        if (!held || !swapIn.pteSame(mm, va, slot) || inUse(pfn)) {
             return swapIn.map(mm);
         }
         k.calls.end(mm);
@@ -153,7 +153,7 @@ public class LargeSwapIn extends KernelPath {
     }
 
     /** Rechecks {@code can_swapin_thp}: one VMA, consecutive slots and equal exclusive bits. */
-    protected boolean entriesUnchanged(int mm, int first, int slot, int pages) {
+    protected boolean ptesSame(int mm, int first, int slot, int pages) {
         if (first < 0 || first + pages > k.geometry.vas()) {
             return false;
         }
@@ -189,7 +189,7 @@ public class LargeSwapIn extends KernelPath {
                 k.frames.get(pfn);
             }
             k.arch.restoreOne(mm, at, k.mapping.swappedIn(mm, at, pfn), Ids.slot(slot + i), pfn);
-            k.mapping.comesBack(pfn, exclusive);
+            k.mapping.prepareRemap(pfn, exclusive);
             swapIn.install(mm, at, Ids.slot(slot + i), pfn);
             k.release.swapFree(Ids.slot(slot + i));
         }

@@ -19,7 +19,7 @@ public class LazyFree extends KernelPath {
 
     /** {@code madvise_free_pte_range}, for one page. */
     public long mark(int mm, @VpnNo int va) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         no = no == null ? k.guards.notLocked(mm, va, 1) : no;
         if (no != null) {
             return ResultCode.rejected(no);
@@ -45,11 +45,11 @@ public class LazyFree extends KernelPath {
 
     private boolean markable(@PfnNo int pfn) {
         boolean cached = k.frames.cached(pfn);
-        boolean asks = cached || k.frames.dirty(pfn);
+        boolean needsLock = cached || k.frames.dirty(pfn);
         return !k.frames.large(pfn)
                 && !isKsm(pfn)
                 && mappedOnce(pfn)
-                && !(asks && k.frames.locked(pfn))
+                && !(needsLock && k.frames.locked(pfn))
                 && (!cached || k.release.canFreeSwap(pfn));
     }
 
@@ -103,7 +103,7 @@ public class LazyFree extends KernelPath {
     /** Checks the preconditions for discarding a lazyfree mapping. */
     @Nullable
     Rejection discards(int mm, @VpnNo int va) {
-        Rejection no = k.guards.takesAnyEntry(mm, va);
+        Rejection no = k.guards.canUnmapPteOrPmd(mm, va);
         if (no != null) {
             return no;
         }

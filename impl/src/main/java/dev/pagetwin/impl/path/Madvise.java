@@ -14,7 +14,7 @@ public class Madvise extends KernelPath {
     }
 
     public long madvise(int mm, @VpnNo int va, int len, Advice advice) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         no = no == null ? k.guards.notLocked(mm, va, len) : no;
         if (no != null) {
             return ResultCode.rejected(no);

@@ -14,7 +14,7 @@ public class MadviseFork extends KernelPath {
     }
 
     public long madviseFork(int mm, @VpnNo int va, int len, ForkAdvice advice) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }

@@ -16,13 +16,13 @@ public class Mapping extends KernelPath {
 
     /** {@code set_pte_at}: synchronises the page's tags, then installs the PTE. */
     public void setPte(int mm, @VpnNo int va, long pte) {
-        long entry = closed(pte);
+        long entry = withStorageCheck(pte);
         syncTags(mm, va, entry);
         k.mms.setPte(mm, va, entry);
     }
 
     /** Makes the PTE fault-on-access if it allows tag access and its page has no tag storage. */
-    public long closed(long pte) {
+    public long withStorageCheck(long pte) {
         boolean exposes = PteCodec.exposesTags(pte) && !k.storage.hasStorage(PteCodec.pfn(pte));
         return exposes ? waiting(pte) : pte;
     }
@@ -58,7 +58,7 @@ public class Mapping extends KernelPath {
 
     /** Maps consecutive pages at empty PTEs. Each mapping inherits one of the caller's references. */
     public void mapAll(int mm, @VpnNo int va, long pte, int pages) {
-        long first = closed(pte);
+        long first = withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             long one = PteCodec.advance(first, i);
             k.frames.addRmap(PteCodec.pfn(one));
@@ -68,7 +68,7 @@ public class Mapping extends KernelPath {
     }
 
     /** Restores {@code PageAnonExclusive}, if {@code exclusive}, before a page is remapped ({@code RMAP_EXCLUSIVE}). */
-    public void comesBack(@PfnNo int pfn, boolean exclusive) {
+    public void prepareRemap(@PfnNo int pfn, boolean exclusive) {
         if (exclusive) {
             k.frames.setAnonExclusive(pfn, true);
         }

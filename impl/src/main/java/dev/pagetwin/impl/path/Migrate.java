@@ -35,11 +35,11 @@ public class Migrate extends KernelPath {
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
         }
-        return undecided(pfn) ? null : Rejection.NOT_COPIED;
+        return copyUncommitted(pfn) ? null : Rejection.NOT_COPIED;
     }
 
     /** Whether there is a copy that has not replaced the page. */
-    private boolean undecided(@PfnNo int pfn) {
+    private boolean copyUncommitted(@PfnNo int pfn) {
         return k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn);
     }
 
@@ -82,7 +82,7 @@ public class Migrate extends KernelPath {
      * EBUSY if pinned.
      */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection no = k.guards.takesEntry(mm, va);
+        Rejection no = k.guards.canUnmapPte(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -164,7 +164,7 @@ public class Migrate extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        if (undecided(pfn)) {
+        if (copyUncommitted(pfn)) {
             return k.frames.migrationTo(pfn) == to ? null : Rejection.COPIED;
         }
         return k.guards.allocates(to, k.frames.order(pfn), tagged(pfn));
@@ -172,10 +172,10 @@ public class Migrate extends KernelPath {
 
     /** Whether the destination must support tags, given the folio's state and the VMAs of its migration entries. */
     protected boolean tagged(@PfnNo int pfn) {
-        return k.storage.wanted(pfn) || (k.storage.managed() && comesBackTagged(pfn));
+        return k.storage.wanted(pfn) || (k.storage.managed() && remapsTagged(pfn));
     }
 
-    private boolean comesBackTagged(@PfnNo int pfn) {
+    private boolean remapsTagged(@PfnNo int pfn) {
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             for (int i = 0; k.mms.alive(mm) && i < k.geometry.vas(); i++) {
                 @VpnNo int va = Ids.vpn(i);
@@ -288,21 +288,21 @@ public class Migrate extends KernelPath {
      * {@code remove_migration_pte}: replaces a migration entry with a present PTE, using the VMA's current protection.
      */
     public long remap(int mm, @VpnNo int va) {
-        Rejection no = remapBegins(mm, va);
+        Rejection no = canBeginRemap(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
         long entry = k.mms.pte(mm, va);
-        @PfnNo int pfn = broughtBack(PteCodec.migrationPfn(entry));
+        @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
-        k.mapping.comesBack(pfn, exclusive(entry) && !k.cache.holds(pfn));
+        k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
         install(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }
 
     /** Checks the preconditions of {@link #remap}. */
     @Nullable
-    Rejection remapBegins(int mm, @VpnNo int va) {
+    Rejection canBeginRemap(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -318,25 +318,25 @@ public class Migrate extends KernelPath {
             return Rejection.NOT_MAPPED;
         }
         @PfnNo int pfn = PteCodec.migrationPfn(entry);
-        if (undecided(pfn)) {
+        if (copyUncommitted(pfn)) {
             return Rejection.NOT_MOVED;
         }
-        boolean waits = k.mapping.waitsForTags(remapped(entry, broughtBack(pfn), vma));
+        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), vma));
         return waits ? Rejection.TAGS_LOCKED : null;
     }
 
     /** The page to remap: the destination after a successful move, otherwise the source. */
-    protected @PfnNo int broughtBack(@PfnNo int pfn) {
+    protected @PfnNo int migrationTarget(@PfnNo int pfn) {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
 
     /** The PTE to install: with the VMA's protection, and writable only if the migration entry was. */
     protected long remapped(long entry, @PfnNo int pfn, byte vma) {
-        Prot prot = VmaFlags.prot(vma).min(VmaFlags.shared(vma) ? Prot.RW : mostProt(entry));
+        Prot prot = VmaFlags.prot(vma).min(VmaFlags.shared(vma) ? Prot.RW : maxProt(entry));
         return PteCodec.present(pfn, prot, tagged(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
-    protected Prot mostProt(long entry) {
+    protected Prot maxProt(long entry) {
         return PteCodec.migrationWritable(entry) ? Prot.RW : Prot.RO;
     }
 
@@ -361,7 +361,7 @@ public class Migrate extends KernelPath {
         if (no != null) {
             return ResultCode.rejected(no);
         }
-        if (undecided(pfn)) {
+        if (copyUncommitted(pfn)) {
             return ResultCode.rejected(Rejection.NOT_MOVED);
         }
         for (int i = 0; i < k.frames.pages(pfn); i++) {

@@ -18,7 +18,7 @@ public class Mlock extends KernelPath {
 
     /** Sets or clears {@code VM_LOCKED} on the range. */
     protected long change(int mm, @VpnNo int va, int len, boolean locked) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }

@@ -14,7 +14,7 @@ public class Mmap extends KernelPath {
     }
 
     public long mmap(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        Rejection no = k.guards.mmapBegins(mm, va, len);
+        Rejection no = k.guards.canBeginMmap(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }

@@ -21,7 +21,7 @@ public class Mprotect extends KernelPath {
     }
 
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -105,7 +105,7 @@ public class Mprotect extends KernelPath {
     }
 
     /** Whether the PTE would expose uninitialised tags. */
-    boolean needsFirstTags(long target) {
+    boolean needsTagInit(long target) {
         @PfnNo int pfn = PteCodec.pfn(target);
         return PteCodec.exposesTags(target) && k.storage.hasStorage(pfn) && !k.storage.tagged(pfn);
     }
@@ -124,7 +124,7 @@ public class Mprotect extends KernelPath {
         if (k.mms.leaf(mm, k.calls.va(mm))) {
             return ResultCode.rejected(Rejection.PMD_MAPPED);
         }
-        if (k.calls.clearing(mm) || !needsFirstTags(target)) {
+        if (k.calls.clearing(mm) || !needsTagInit(target)) {
             return ResultCode.rejected(Rejection.TAGS_VALID);
         }
         if (k.mapping.waitsForTags(target)) {
@@ -144,7 +144,7 @@ public class Mprotect extends KernelPath {
 
     /** Checks the preconditions for changing the next PTE or PMD. */
     @Nullable
-    Rejection entryBegins(int mm) {
+    Rejection canChangePte(int mm) {
         Rejection no = protecting(mm);
         if (no != null || k.calls.clearing(mm)) {
             return no;
@@ -157,18 +157,18 @@ public class Mprotect extends KernelPath {
             }
         }
         long target = target(mm);
-        boolean first = pages == 1 && target != PteCodec.NONE && needsFirstTags(target);
+        boolean first = pages == 1 && target != PteCodec.NONE && needsTagInit(target);
         return first ? Rejection.TAGS_NOT_CLEARED : null;
     }
 
-    public long entry(int mm) {
-        Rejection no = entryBegins(mm);
+    public long changePte(int mm) {
+        Rejection no = canChangePte(mm);
         if (no != null) {
             return ResultCode.rejected(no);
         }
         @VpnNo int va = k.calls.va(mm);
         if (k.mms.leaf(mm, va)) {
-            hugeEntry(mm, va);
+            changeHugePmd(mm, va);
             return ResultCode.OK;
         }
         long target = target(mm);
@@ -185,7 +185,7 @@ public class Mprotect extends KernelPath {
     }
 
     /** {@code change_huge_pmd}: changes the PMD and initialises its pages' tags in one step. */
-    private void hugeEntry(int mm, @VpnNo int va) {
+    private void changeHugePmd(int mm, @VpnNo int va) {
         int pages = k.mms.pages(mm, va);
         if (PteCodec.isPresent(k.mms.pte(mm, va))) {
             k.pmd.change(mm, va, target(mm, va));

@@ -46,7 +46,7 @@ public class Mremap extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         if (no != null) {
             return no;
         }
@@ -126,7 +126,7 @@ public class Mremap extends KernelPath {
         if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) != Ids.NO_VPN) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
-        @VpnNo int va = firstInTheWay(mm);
+        @VpnNo int va = firstPopulatedToClear(mm);
         if (va != Ids.NO_VPN) {
             k.zap.zapWhole(mm, va, ZapReason.MUNMAP);
         }
@@ -135,7 +135,7 @@ public class Mremap extends KernelPath {
     }
 
     /** The lowest populated PTE of the destination and the truncated tail, or {@link Ids#NO_VPN}. */
-    protected @VpnNo int firstInTheWay(int mm) {
+    protected @VpnNo int firstPopulatedToClear(int mm) {
         int from = k.calls.va(mm);
         int to = k.calls.to(mm);
         int size = k.calls.size(mm);
@@ -146,7 +146,7 @@ public class Mremap extends KernelPath {
     }
 
     public void startIfClear(int mm) {
-        if (firstInTheWay(mm) == Ids.NO_VPN) {
+        if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
             addVmas(mm, k.calls.to(mm), k.calls.size(mm), from, 0);
             proceed(mm, from);
@@ -160,7 +160,7 @@ public class Mremap extends KernelPath {
      *
      * @param tableFails whether page table allocation fails; mremap then fails with ENOMEM and rolls back
      */
-    public long entry(int mm, boolean tableFails) {
+    public long movePte(int mm, boolean tableFails) {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
@@ -171,7 +171,7 @@ public class Mremap extends KernelPath {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         if (tableFails) {
-            goBack(mm);
+            rollBack(mm);
             return ResultCode.failed(Errno.ENOMEM);
         }
         @VpnNo int from = k.calls.next(mm);
@@ -180,13 +180,13 @@ public class Mremap extends KernelPath {
         if (pages > 1) {
             k.pmd.move(mm, from, to);
         } else if (k.mms.pte(mm, from) != PteCodec.NONE) {
-            moveEntry(mm, from, to);
+            moveOnePte(mm, from, to);
         }
         proceed(mm, from + pages);
         return ResultCode.OK;
     }
 
-    protected void moveEntry(int mm, @VpnNo int from, @VpnNo int to) {
+    protected void moveOnePte(int mm, @VpnNo int from, @VpnNo int to) {
         long pte = k.mms.pte(mm, from);
         k.mms.setPte(mm, from, PteCodec.NONE);
         k.mms.setPte(mm, to, pte);
@@ -195,7 +195,7 @@ public class Mremap extends KernelPath {
     }
 
     /** Starts rolling back a partial move. */
-    protected void goBack(int mm) {
+    protected void rollBack(int mm) {
         @VpnNo int from = k.calls.to(mm);
         k.calls.move(mm, from, k.calls.size(mm), k.calls.va(mm), k.calls.len(mm), from, true);
         proceed(mm, from);

@@ -13,7 +13,7 @@ public class Munmap extends KernelPath {
     }
 
     public long munmap(int mm, @VpnNo int va, int len) {
-        Rejection no = k.guards.rangeCallBegins(mm, va, len);
+        Rejection no = k.guards.canBeginRangeCall(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }

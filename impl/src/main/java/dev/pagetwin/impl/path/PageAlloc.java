@@ -42,17 +42,18 @@ public class PageAlloc extends KernelPath {
 
     /** {@code arch_alloc_page}: reserves tag storage for a new folio, if possible without blocking. */
     protected void reserve(@PfnNo int head) {
-        k.storage.reserveAtOnce(head);
+        k.storage.tryReserve(head);
     }
 
     /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
-    public boolean withheld(@PfnNo int frame) {
+    public boolean unavailableForData(@PfnNo int frame) {
         ControlGroup group = k.geometry.group();
-        return k.storage.withheld(frame, k.storage.claimsAll() && k.mms.anyTagged(group.firstMm(), group.mms()));
+        return k.storage.unavailableForData(
+                frame, k.storage.claimsAll() && k.mms.anyTagged(group.firstMm(), group.mms()));
     }
 
     /** Whether a tagged allocation, which lacks {@code ALLOC_CMA}, may use the frame. */
-    public boolean takesTagged(@PfnNo int frame) {
+    public boolean allowsTaggedAlloc(@PfnNo int frame) {
         return k.storage.taggable(frame);
     }
 

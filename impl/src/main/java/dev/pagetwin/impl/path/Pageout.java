@@ -47,7 +47,7 @@ public class Pageout extends KernelPath {
 
     /** {@code try_to_unmap_one} for shmem: clears the PTE without calling an arch hook. */
     public long unmap(int mm, @VpnNo int va) {
-        Rejection no = k.guards.takesEntry(mm, va);
+        Rejection no = k.guards.canUnmapPte(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -111,7 +111,7 @@ public class Pageout extends KernelPath {
         if (k.frames.mapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        no = takesSlot(slot);
+        no = canAllocSlot(slot);
         if (no != null) {
             return no;
         }
@@ -119,8 +119,8 @@ public class Pageout extends KernelPath {
         return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
-    protected @Nullable Rejection takesSlot(@SlotNo int slot) {
-        return k.guards.takesSlots(slot, 0);
+    protected @Nullable Rejection canAllocSlot(@SlotNo int slot) {
+        return k.guards.canAllocSlots(slot, 0);
     }
 
     /** {@code add_to_swap_cache} and {@code swap_shmem_alloc}: the slot's one user is the shmem file. */

@@ -35,7 +35,7 @@ public class Pmd extends KernelPath {
 
     /** {@code set_pmd_at}: synchronises each page's tags, then installs the PMD. */
     protected void setPmd(int mm, @VpnNo int va, int pages, long pte) {
-        long entry = k.mapping.closed(pte);
+        long entry = k.mapping.withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             syncTags(mm, Ids.vpn(va + i), PteCodec.advance(entry, i), i);
             k.mms.setPte(mm, Ids.vpn(va + i), PteCodec.advance(entry, i));
@@ -120,7 +120,7 @@ public class Pmd extends KernelPath {
         }
         for (int i = 0; i < pages; i++) {
             long one = k.mms.pte(mm, Ids.vpn(first + i));
-            k.mms.setPte(mm, Ids.vpn(first + i), splitEntry(one, i));
+            k.mms.setPte(mm, Ids.vpn(first + i), pteAfterSplit(one, i));
         }
     }
 
@@ -131,7 +131,7 @@ public class Pmd extends KernelPath {
     }
 
     /** The PTE at index {@code distance} after a split. It inherits the PMD's attributes. */
-    protected long splitEntry(long pte, int distance) {
+    protected long pteAfterSplit(long pte, int distance) {
         return pte;
     }
 
@@ -314,7 +314,7 @@ public class Pmd extends KernelPath {
             }
         }
         long entry = k.mms.pte(mm, va);
-        @PfnNo int pfn = broughtBack(PteCodec.migrationPfn(entry));
+        @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
         if (PteCodec.migrationExclusive(entry)) {
             setExclusive(pfn, pages(), true);
@@ -336,12 +336,12 @@ public class Pmd extends KernelPath {
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn)) {
             return Rejection.NOT_MOVED;
         }
-        boolean waits = k.mapping.waitsForTags(remapped(entry, broughtBack(pfn), k.mms.vma(mm, va)));
+        boolean waits = k.mapping.waitsForTags(remapped(entry, migrationTarget(pfn), k.mms.vma(mm, va)));
         return waits ? Rejection.TAGS_LOCKED : null;
     }
 
     /** The page to remap: the destination after a successful move, otherwise the source. */
-    protected @PfnNo int broughtBack(@PfnNo int pfn) {
+    protected @PfnNo int migrationTarget(@PfnNo int pfn) {
         return k.frames.moved(pfn) ? k.frames.migrationTo(pfn) : pfn;
     }
 
@@ -353,9 +353,9 @@ public class Pmd extends KernelPath {
 
     /** How many references the mappings of a folio hold ({@code folio_mapcount}). */
     public int mappings(@PfnNo int pfn) {
-        int spared = k.frames.pages(pfn) - 1;
+        int mappingsWithoutRef = k.frames.pages(pfn) - 1;
         int mapped = k.frames.folioMapcount(pfn);
-        return spared == 0 ? mapped : mapped - spared * k.mms.leafMappings(k.frames.head(pfn));
+        return mappingsWithoutRef == 0 ? mapped : mapped - mappingsWithoutRef * k.mms.leafMappings(k.frames.head(pfn));
     }
 
     // ---- reuse
@@ -380,7 +380,7 @@ public class Pmd extends KernelPath {
     }
 
     private @Nullable Rejection reuseGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }

@@ -16,7 +16,7 @@ public class Ptrace extends KernelPath {
     }
 
     private @Nullable Rejection finds(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -55,7 +55,7 @@ public class Ptrace extends KernelPath {
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
         Rejection no = finds(mm, va);
         if (no == null) {
-            no = reaches(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
+            no = followsWrite(k.mms.pte(mm, va)) ? tagged(mm, va) : Rejection.NOT_ACCESSIBLE;
         }
         if (no != null) {
             return ResultCode.rejected(no);
@@ -68,7 +68,7 @@ public class Ptrace extends KernelPath {
     }
 
     /** Whether the PTE is writable, as {@code FOLL_WRITE} requires. */
-    protected boolean reaches(long pte) {
+    protected boolean followsWrite(long pte) {
         return PteCodec.prot(pte).writable();
     }
 

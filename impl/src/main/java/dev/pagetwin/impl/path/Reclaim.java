@@ -69,18 +69,18 @@ public class Reclaim extends KernelPath {
         if (k.frames.pincount(pfn) > 0) {
             return Rejection.PINNED;
         }
-        return takesSlots(slot, k.frames.order(pfn));
+        return canAllocSlots(slot, k.frames.order(pfn));
     }
 
     /** {@code folio_alloc_swap}. */
-    protected @Nullable Rejection takesSlots(@SlotNo int slot, int order) {
-        return k.guards.takesSlots(slot, order);
+    protected @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
+        return k.guards.canAllocSlots(slot, order);
     }
 
     /** {@code isolate_lru_folios}: a page that is in the swap cache already. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection no = k.guards.cachedAndQuiet(pfn);
+        Rejection no = k.guards.cachedAndIdle(pfn);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -123,7 +123,7 @@ public class Reclaim extends KernelPath {
         if (failed != null) {
             return ResultCode.failed(failed);
         }
-        unmapEntry(mm, va, pte, pfn, k.swap.entry(slot, exclusive));
+        unmapPte(mm, va, pte, pfn, k.swap.entry(slot, exclusive));
         return ResultCode.OK;
     }
 
@@ -134,12 +134,12 @@ public class Reclaim extends KernelPath {
     protected @Nullable Errno saveAndShare(
             int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {
         if (!save(mm, va, pte, pfn, slot, tagallocFails)) {
-            giveBack(slot);
+            undoSwapDuplicate(slot);
             return Errno.ENOMEM;
         }
         if (!tryShare(pfn)) {
             k.arch.remapOne(mm, va, pte, pfn);
-            giveBackPinned(slot);
+            undoSwapDuplicateForPin(slot);
             return Errno.EBUSY;
         }
         return null;
@@ -158,7 +158,7 @@ public class Reclaim extends KernelPath {
     }
 
     private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, boolean tagallocFails) {
-        Rejection no = k.guards.takesEntry(mm, va);
+        Rejection no = k.guards.canUnmapPte(mm, va);
         if (no != null) {
             return no;
         }
@@ -169,7 +169,7 @@ public class Reclaim extends KernelPath {
         if (no != null) {
             return no;
         }
-        boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesEntry(pte, pfn) && !dupFails;
+        boolean saves = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         return tagallocFails && !saves ? Rejection.CANNOT_FAIL : null;
     }
 
@@ -183,18 +183,18 @@ public class Reclaim extends KernelPath {
     }
 
     /** Undoes {@code swap_duplicate} after saving tags failed. */
-    protected void giveBack(@SlotNo int slot) {
+    protected void undoSwapDuplicate(@SlotNo int slot) {
         k.release.swapFree(slot);
     }
 
     /** Undoes {@code swap_duplicate} for a pinned page. */
-    protected void giveBackPinned(@SlotNo int slot) {
+    protected void undoSwapDuplicateForPin(@SlotNo int slot) {
         k.release.swapFree(slot);
     }
 
-    protected void unmapEntry(int mm, @VpnNo int va, long pte, @PfnNo int pfn, long away) {
+    protected void unmapPte(int mm, @VpnNo int va, long pte, @PfnNo int pfn, long nonPresent) {
         keepDirty(pte, pfn);
-        k.mms.setPte(mm, va, away);
+        k.mms.setPte(mm, va, nonPresent);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
     }
@@ -331,7 +331,7 @@ public class Reclaim extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return ResultCode.rejected(Rejection.STILL_MAPPED);
         }
-        if (mustBeWritten(pfn)) {
+        if (needsWriteback(pfn)) {
             return ResultCode.rejected(Rejection.DIRTY);
         }
         if (held(pfn, busy)) {
@@ -342,7 +342,7 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    protected boolean mustBeWritten(@PfnNo int pfn) {
+    protected boolean needsWriteback(@PfnNo int pfn) {
         return k.frames.dirty(pfn);
     }
 

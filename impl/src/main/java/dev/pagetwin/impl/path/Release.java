@@ -77,8 +77,8 @@ public class Release extends KernelPath {
      * running.
      */
     protected void freeSwapSlot(@SlotNo int slot) {
-        if (k.tuning.slotCache() && !k.swap.any(SwapDeviceState.LEAVING)) {
-            k.swap.setReturning(slot);
+        if (k.tuning.slotCache() && !k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+            k.swap.setInSlotCache(slot);
         } else {
             swapRangeFree(slot);
         }

@@ -24,7 +24,7 @@ public class Shmem extends KernelPath {
 
     /** {@code mmap_region} and {@code shmem_mmap}: the pages of the VMA map the shmem file from {@code off} on. */
     public long mmap(int mm, @VpnNo int va, int len, int off, Prot prot, boolean mte) {
-        Rejection no = k.guards.mmapBegins(mm, va, len);
+        Rejection no = k.guards.canBeginMmap(mm, va, len);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -63,8 +63,8 @@ public class Shmem extends KernelPath {
 
     // ---- faults
 
-    private @Nullable Rejection faultBegins(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+    private @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -88,7 +88,7 @@ public class Shmem extends KernelPath {
     }
 
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va, boolean write) {
-        Rejection no = faultBegins(mm, va);
+        Rejection no = canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -117,7 +117,7 @@ public class Shmem extends KernelPath {
 
     /** {@code shmem_swapin_folio}: looks up the swap cache and takes a reference on a hit. */
     public long lookup(int mm, @VpnNo int va) {
-        Rejection no = faultBegins(mm, va);
+        Rejection no = canBeginFault(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -207,9 +207,9 @@ public class Shmem extends KernelPath {
     /** {@code shmem_unuse}: swapoff moves a page from the swap cache to the page cache. */
     public long unuse(int off) {
         @SlotNo int slot = k.cache.slot(off);
-        boolean elsewhere = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.LEAVING;
-        if (!k.swap.any(SwapDeviceState.LEAVING) || elsewhere) {
-            return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
+        boolean onOtherDevice = slot != Ids.NO_SLOT && k.swap.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF;
+        if (!k.swap.any(SwapDeviceState.IN_SWAPOFF) || onOtherDevice) {
+            return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         if (slot == Ids.NO_SLOT) {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);

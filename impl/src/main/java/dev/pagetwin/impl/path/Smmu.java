@@ -18,10 +18,10 @@ public class Smmu extends KernelPath {
         if (no != null) {
             return ResultCode.rejected(no);
         }
-        if (!k.mms.lets(mm, va, false)) {
+        if (!k.mms.permits(mm, va, false)) {
             k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(k.mms.pte(mm, va)));
         }
-        return k.mms.lets(mm, va, false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
+        return k.mms.permits(mm, va, false) ? ResultCode.OK : ResultCode.failed(Errno.EAGAIN);
     }
 
     /** A device write, including any access or dirty flag fault. Fails with EAGAIN if the fault would repeat. */
@@ -30,10 +30,10 @@ public class Smmu extends KernelPath {
         if (no != null) {
             return ResultCode.rejected(no);
         }
-        if (!k.mms.lets(mm, va, true)) {
+        if (!k.mms.permits(mm, va, true)) {
             k.mms.setAccessFlags(mm, va, PteCodec.mkYoung(PteCodec.mkDirty(k.mms.pte(mm, va))));
         }
-        if (!k.mms.lets(mm, va, true)) {
+        if (!k.mms.permits(mm, va, true)) {
             // The device would fault forever.
             return ResultCode.failed(Errno.EAGAIN);
         }

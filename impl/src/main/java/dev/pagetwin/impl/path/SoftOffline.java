@@ -22,7 +22,7 @@ public class SoftOffline extends KernelPath {
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
         k.release.unlock(pfn);
         unlockDestination(to);
-        takeOut(pfn);
+        takeOffBuddy(pfn);
         return ResultCode.OK;
     }
 
@@ -55,7 +55,7 @@ public class SoftOffline extends KernelPath {
     }
 
     /** {@code take_page_off_buddy}: permanently removes a free frame from the allocator. */
-    protected void takeOut(@PfnNo int pfn) {
+    protected void takeOffBuddy(@PfnNo int pfn) {
         k.frames.allocate(pfn);
         k.frames.setLock(pfn, FolioLock.OFFLINE);
     }

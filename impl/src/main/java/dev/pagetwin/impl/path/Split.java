@@ -71,7 +71,7 @@ public class Split extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
-        return k.mms.leafNames(k.frames.head(pfn)) > 0 ? Rejection.PMD_MAPPED : null;
+        return k.mms.pmdEntriesOf(k.frames.head(pfn)) > 0 ? Rejection.PMD_MAPPED : null;
     }
 
     /** {@code page_ref_freeze}: whether the folio has references other than the swap cache and the isolation. */

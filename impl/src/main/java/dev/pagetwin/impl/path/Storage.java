@@ -34,7 +34,7 @@ public class Storage extends KernelPath {
     }
 
     private @Nullable Rejection waits(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -87,7 +87,7 @@ public class Storage extends KernelPath {
     }
 
     private @Nullable Rejection reserveGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -172,34 +172,34 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         @PfnNo int pfn = k.calls.page(mm);
-        if (why == BUSY && triesAgain(k.calls.tries(mm) + 1)) {
-            k.calls.reserve(mm, k.calls.va(mm), pfn, block, Math.min(k.calls.tries(mm) + 1, Calls.MOST_TRIES - 1));
+        if (why == BUSY && shouldRetry(k.calls.tries(mm) + 1)) {
+            k.calls.reserve(mm, k.calls.va(mm), pfn, block, Math.min(k.calls.tries(mm) + 1, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
-        giveUp(pfn, why);
+        abort(pfn, why);
         k.calls.end(mm);
         boolean alive = k.frames.refcount(pfn) > 1;
         k.release.put(pfn);
         if (why != BUSY) {
             return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
         }
-        return alive ? moveAway(pfn) : ResultCode.failed(Errno.EAGAIN);
+        return alive ? isolateForMigration(pfn) : ResultCode.failed(Errno.EAGAIN);
     }
 
-    protected boolean triesAgain(int tries) {
-        return tries < Calls.MOST_TRIES;
+    protected boolean shouldRetry(int tries) {
+        return tries < Calls.MAX_TRIES;
     }
 
     /** {@code out_error}: rolls back the reservation. */
-    protected void giveUp(@PfnNo int pfn, int why) {
-        k.storage.giveUp(pfn);
+    protected void abort(@PfnNo int pfn, int why) {
+        k.storage.abort(pfn);
     }
 
     /**
      * Starts {@code migrate_pages} for a folio that cannot get tag storage. Returns EBUSY once isolated, EAGAIN if
      * isolation fails, or EFAULT (a signal) if pinned.
      */
-    private long moveAway(@PfnNo int pfn) {
+    private long isolateForMigration(@PfnNo int pfn) {
         if (holds(pfn)) {
             return ResultCode.failed(Errno.EFAULT);
         }
@@ -220,7 +220,7 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(no);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
-        return taggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : moveAway(pfn);
+        return taggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
     }
 
     // ---- pin

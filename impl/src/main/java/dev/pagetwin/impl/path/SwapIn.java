@@ -39,7 +39,7 @@ public class SwapIn extends KernelPath {
 
     /** {@code swap_cache_get_folio}: takes a reference on a hit. */
     public long lookup(int mm, @VpnNo int va) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -111,14 +111,14 @@ public class SwapIn extends KernelPath {
         if (no != null) {
             return no;
         }
-        if (bypass && (!readsPast(slot) || shared(mm))) {
+        if (bypass && (!bypassesSwapCache(slot) || shared(mm))) {
             return Rejection.NO_BYPASS;
         }
         return k.guards.allocates(pfn, tagged(mm));
     }
 
     /** {@code SWP_SYNCHRONOUS_IO}, and {@code __swap_count} is 1. */
-    boolean readsPast(@SlotNo int slot) {
+    boolean bypassesSwapCache(@SlotNo int slot) {
         return k.tuning.syncDevice() && k.swap.count(slot) == 1;
     }
 
@@ -170,8 +170,8 @@ public class SwapIn extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         boolean bypass = k.calls.bypass(mm);
         k.calls.end(mm);
-        if (folioUnchanged(pfn, slot, bypass) && entryUnchanged(mm, va, slot)) {
-            k.mapping.comesBack(pfn, exclusive(k.mms.pte(mm, va), bypass));
+        if (folioUnchanged(pfn, slot, bypass) && pteSame(mm, va, slot)) {
+            k.mapping.prepareRemap(pfn, exclusive(k.mms.pte(mm, va), bypass));
             mapPage(mm, va, slot, pfn, bypass);
             return ResultCode.OK;
         }
@@ -191,7 +191,7 @@ public class SwapIn extends KernelPath {
      * Whether the PTE is still a swap entry for the slot. Its exclusive bit cannot change, since fork waits for the
      * fault.
      */
-    protected boolean entryUnchanged(int mm, @VpnNo int va, @SlotNo int slot) {
+    protected boolean pteSame(int mm, @VpnNo int va, @SlotNo int slot) {
         long pte = k.mms.pte(mm, va);
         return PteCodec.isSwap(pte) && k.swap.slot(pte) == slot;
     }

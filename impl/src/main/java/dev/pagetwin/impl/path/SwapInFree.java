@@ -57,7 +57,7 @@ public class SwapInFree extends KernelPath {
     }
 
     /** {@code set_pte_at} over a swap entry whose slot may have been reused. */
-    public long entry(int mm) {
+    public long setPte(int mm) {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
@@ -69,7 +69,7 @@ public class SwapInFree extends KernelPath {
         @PfnNo int pfn = k.calls.page(mm);
         k.calls.end(mm);
         k.mms.setPte(mm, va, k.swap.entry(slot, true));
-        k.mapping.comesBack(pfn, true);
+        k.mapping.prepareRemap(pfn, true);
         swapIn.install(mm, va, slot, pfn);
         return ResultCode.OK;
     }

@@ -20,10 +20,10 @@ public class Swapoff extends KernelPath {
         if (k.swap.deviceState(device) != SwapDeviceState.ON) {
             return ResultCode.rejected(Rejection.SWAP_NOT_ON);
         }
-        if (k.swap.any(SwapDeviceState.LEAVING)) {
+        if (k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
             return ResultCode.rejected(Rejection.SWAPOFF_RUNNING);
         }
-        k.swap.setDeviceState(device, SwapDeviceState.LEAVING);
+        k.swap.setDeviceState(device, SwapDeviceState.IN_SWAPOFF);
         drain();
         return ResultCode.OK;
     }
@@ -31,9 +31,9 @@ public class Swapoff extends KernelPath {
     /** {@code disable_swap_slots_cache_lock}: every slot of the swap slot cache is free. */
     protected void drain() {
         for (int device = 0; device < k.geometry.devices(); device++) {
-            for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyReturning(device); i++) {
+            for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.anyInSlotCache(device); i++) {
                 @SlotNo int slot = k.geometry.slot(device, i);
-                if (k.swap.returning(slot)) {
+                if (k.swap.inSlotCache(slot)) {
                     k.release.swapRangeFree(slot);
                 }
             }
@@ -42,8 +42,8 @@ public class Swapoff extends KernelPath {
 
     /** Removes the swap device and its saved tags, once no slot is in use. */
     public long finish(int device) {
-        if (k.swap.deviceState(device) != SwapDeviceState.LEAVING) {
-            return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
+        if (k.swap.deviceState(device) != SwapDeviceState.IN_SWAPOFF) {
+            return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         if (inUse(device)) {
             return ResultCode.rejected(Rejection.SLOT_IN_USE);
@@ -63,8 +63,8 @@ public class Swapoff extends KernelPath {
 
     /** A signal interrupts swapoff: re-enables the swap device and fails with EINTR. */
     public long interrupt(int device) {
-        if (k.swap.deviceState(device) != SwapDeviceState.LEAVING) {
-            return ResultCode.rejected(Rejection.SWAP_NOT_LEAVING);
+        if (k.swap.deviceState(device) != SwapDeviceState.IN_SWAPOFF) {
+            return ResultCode.rejected(Rejection.NO_SWAPOFF_RUNNING);
         }
         k.swap.setDeviceState(device, SwapDeviceState.ON);
         return ResultCode.failed(Errno.EINTR);

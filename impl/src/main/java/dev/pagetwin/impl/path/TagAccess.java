@@ -23,8 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Implements the kernel services available to the arch hooks. */
 public final class TagAccess implements ArchEnv {
-    private static final int ANY_NUMBER = Integer.MAX_VALUE;
-    private static final int NOT_NOW = -1;
+    private static final int UNLIMITED = Integer.MAX_VALUE;
+    private static final int NOT_ALLOCATING = -1;
 
     private final Geometry geometry;
     private final Frames frames;
@@ -34,10 +34,10 @@ public final class TagAccess implements ArchEnv {
     private final TagStorage storage;
     private final Set<byte[]> taken = Collections.newSetFromMap(new IdentityHashMap<>());
     /** The number of leaked tag buffers: counted in a snapshot, but not reallocated when it was loaded. */
-    private int lost;
+    private int leakedBuffers;
 
     private final byte[] held = new byte[1];
-    private int buffers = NOT_NOW;
+    private int buffers = NOT_ALLOCATING;
 
     TagAccess(Geometry geometry, Frames frames, SwapMap swap, AddressSpaces mms, PageCache cache, TagStorage storage) {
         this.geometry = geometry;
@@ -50,12 +50,12 @@ public final class TagAccess implements ArchEnv {
 
     /** Permits tag buffer allocation until {@link #endBuffers}. If {@code value}, every allocation fails. */
     public void setBuffersFail(boolean value) {
-        setBuffers(value ? 0 : ANY_NUMBER);
+        setBuffers(value ? 0 : UNLIMITED);
     }
 
     /** Forbids tag buffer allocation. */
     public void endBuffers() {
-        buffers = NOT_NOW;
+        buffers = NOT_ALLOCATING;
     }
 
     /** Lets the next {@code count} tag buffer allocations succeed. */
@@ -154,13 +154,13 @@ public final class TagAccess implements ArchEnv {
 
     @Override
     public boolean allocTagBuffer() {
-        if (buffers == NOT_NOW) {
+        if (buffers == NOT_ALLOCATING) {
             throw new IllegalStateException("allocates memory in a hook that must not sleep, or cannot fail");
         }
         if (buffers == 0) {
             return false;
         }
-        buffers -= buffers == ANY_NUMBER ? 0 : 1;
+        buffers -= buffers == UNLIMITED ? 0 : 1;
         return true;
     }
 
@@ -182,20 +182,20 @@ public final class TagAccess implements ArchEnv {
     }
 
     /** Reports a leak if tag buffers remain while no slot is in use and no folio is isolated. */
-    public void orphans(Consumer<String> tell) {
-        if (taken.size() + lost > 0 && !isAnyAway()) {
-            tell.accept("a tag buffer that was never freed");
+    public void leakedTags(Consumer<String> report) {
+        if (taken.size() + leakedBuffers > 0 && !anyNonPresent()) {
+            report.accept("a tag buffer that was never freed");
         }
     }
 
-    private boolean isAnyAway() {
+    private boolean anyNonPresent() {
         return IntStream.range(0, geometry.slots()).anyMatch(slot -> !swap.free(Ids.slot(slot)))
                 || IntStream.range(0, geometry.frames()).anyMatch(pfn -> frames.locked(Ids.pfn(pfn)));
     }
 
     /** Saves the number of outstanding tag buffers, capped at 127. The arch hooks save their contents. */
     public void save(Snapshot.Writer out) {
-        held[0] = (byte) Math.min(taken.size() + lost, Byte.MAX_VALUE);
+        held[0] = (byte) Math.min(taken.size() + leakedBuffers, Byte.MAX_VALUE);
         out.put(held);
     }
 
@@ -208,7 +208,7 @@ public final class TagAccess implements ArchEnv {
         setBuffersFail(false);
         design.load(in.rest());
         endBuffers();
-        lost = Math.max(held[0] - taken.size(), 0);
+        leakedBuffers = Math.max(held[0] - taken.size(), 0);
     }
 
     /** Whether the page has tag storage. If not, its tags are saved by PFN until it does. */

@@ -17,7 +17,7 @@ public class Unshare extends Cow {
 
     @Override
     protected @Nullable Rejection guard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         if (no != null) {
             return no;
         }

@@ -27,8 +27,8 @@ public class Unuse extends KernelPath {
     }
 
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
-        if (!k.swap.any(SwapDeviceState.LEAVING)) {
-            return Rejection.SWAP_NOT_LEAVING;
+        if (!k.swap.any(SwapDeviceState.IN_SWAPOFF)) {
+            return Rejection.NO_SWAPOFF_RUNNING;
         }
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
@@ -40,8 +40,8 @@ public class Unuse extends KernelPath {
         if (!PteCodec.isSwap(pte)) {
             return Rejection.NOT_SWAPPED;
         }
-        if (k.swap.deviceStateOf(k.swap.slot(pte)) != SwapDeviceState.LEAVING) {
-            return Rejection.SWAP_NOT_LEAVING;
+        if (k.swap.deviceStateOf(k.swap.slot(pte)) != SwapDeviceState.IN_SWAPOFF) {
+            return Rejection.NO_SWAPOFF_RUNNING;
         }
         @PfnNo int pfn = k.swap.cachedAt(k.swap.slot(pte));
         return pfn == Ids.NO_PFN ? Rejection.NOT_CACHED : folioGuard(mm, va, pfn);
@@ -64,7 +64,7 @@ public class Unuse extends KernelPath {
         long pte = k.mapping.swappedIn(mm, va, pfn);
         restore(pte, slot, pfn);
         k.arch.restoreOne(mm, va, pte, slot, pfn);
-        k.mapping.comesBack(pfn, exclusive);
+        k.mapping.prepareRemap(pfn, exclusive);
         k.mapping.map(mm, va, pte);
         swapFree(slot);
     }

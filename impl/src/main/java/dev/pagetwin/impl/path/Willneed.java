@@ -17,7 +17,7 @@ public class Willneed extends KernelPath {
 
     /** {@code swapin_walk_pmd_entry} or {@code shmem_swapin_range}, for one page. */
     public long willneed(int mm, @VpnNo int va, @PfnNo int pfn) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return ResultCode.rejected(no);
         }

@@ -36,7 +36,7 @@ public class Zap extends KernelPath {
         if (k.mms.leaf(mm, va)) {
             k.pmd.zap(mm, va);
         } else {
-            zapEntry(mm, va, reason);
+            zapOnePte(mm, va, reason);
         }
     }
 
@@ -71,7 +71,7 @@ public class Zap extends KernelPath {
         }
     }
 
-    protected void zapEntry(int mm, @VpnNo int va, ZapReason reason) {
+    protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
         long pte = k.mms.pte(mm, va);
         k.arch.zapPte(mm, va, pte);
         clear(mm, va, reason);

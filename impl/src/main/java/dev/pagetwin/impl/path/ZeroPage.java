@@ -33,7 +33,7 @@ public class ZeroPage extends KernelPath {
     }
 
     private @Nullable Rejection faultGuard(int mm, @VpnNo int va) {
-        Rejection no = k.guards.privateFaultBegins(mm, va);
+        Rejection no = k.guards.canBeginPrivateFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -59,7 +59,7 @@ public class ZeroPage extends KernelPath {
     }
 
     private @Nullable Rejection cowGuard(int mm, @VpnNo int va, @PfnNo int pfn) {
-        Rejection no = k.guards.faultBegins(mm, va);
+        Rejection no = k.guards.canBeginFault(mm, va);
         if (no != null) {
             return no;
         }
@@ -89,7 +89,7 @@ public class ZeroPage extends KernelPath {
     }
 
     private @Nullable Rejection remapGuard(int mm, @VpnNo int va) {
-        Rejection no = migrate.remapBegins(mm, va);
+        Rejection no = migrate.canBeginRemap(mm, va);
         if (no != null) {
             return no;
         }

@@ -59,7 +59,7 @@ public final class RepCheck {
                 throw new RepError("mm " + mm + ", " + wrong);
             }
             for (int va = 0; va < k.geometry.vas(); va++) {
-                checkEntry(mm, va);
+                checkPte(mm, va);
                 checkPin(mm, va);
             }
         }
@@ -147,7 +147,7 @@ public final class RepCheck {
         references[k.frames.head(pfn)]++;
     }
 
-    private void checkEntry(int mm, int va) {
+    private void checkPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
         boolean empty = pte == PteCodec.NONE && !k.mms.leaf(mm, va) && !VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va)));
         int off = k.mms.offset(mm, Ids.vpn(va));
@@ -160,8 +160,8 @@ public final class RepCheck {
         }
         if (PteCodec.isPresent(pte)) {
             mappings[PteCodec.pfn(pte)]++;
-            boolean spared = k.mms.leaf(mm, va) && k.mms.leafStart(Ids.vpn(va)) != va;
-            if (!spared) {
+            boolean mappingsWithoutRef = k.mms.leaf(mm, va) && k.mms.leafStart(Ids.vpn(va)) != va;
+            if (!mappingsWithoutRef) {
                 refers(PteCodec.pfn(pte));
             }
         } else if (PteCodec.isSwap(pte)) {
@@ -309,17 +309,17 @@ public final class RepCheck {
         if (cached != Ids.NO_PFN && k.frames.slot(cached) != slot) {
             throw new RepError("slot " + slot + ": caches pfn " + cached + ", which does not point back");
         }
-        int stays = (cached == Ids.NO_PFN ? 0 : 1) + claims[slot] + (k.swap.returning(slot) ? 1 : 0);
+        int stays = (cached == Ids.NO_PFN ? 0 : 1) + claims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
         if (stays > 1) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
         }
         if (k.swap.hasCache(slot) != (stays == 1)) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE is " + k.swap.hasCache(slot) + ", for " + stays);
         }
-        if (k.swap.returning(slot) && (users[slot] > 0 || !mayReturn(Ids.slot(slot)))) {
+        if (k.swap.inSlotCache(slot) && (users[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
             throw new RepError("slot " + slot + ": is in the swap slot cache, but in use or the cache is off");
         }
-        if ((k.swap.free(slot) || k.swap.returning(slot)) && k.swap.data(slot) != 0) {
+        if ((k.swap.free(slot) || k.swap.inSlotCache(slot)) && k.swap.data(slot) != 0) {
             throw new RepError("slot " + slot + ": is freed, but still has data");
         }
         if (!k.swap.free(slot) && k.swap.deviceStateOf(Ids.slot(slot)) == SwapDeviceState.OFF) {
@@ -327,9 +327,9 @@ public final class RepCheck {
         }
     }
 
-    private boolean mayReturn(@SlotNo int slot) {
+    private boolean mayBeInSlotCache(@SlotNo int slot) {
         return k.tuning.slotCache()
                 && k.swap.deviceStateOf(slot) == SwapDeviceState.ON
-                && !k.swap.any(SwapDeviceState.LEAVING);
+                && !k.swap.any(SwapDeviceState.IN_SWAPOFF);
     }
 }

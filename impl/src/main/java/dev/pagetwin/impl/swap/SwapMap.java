@@ -24,14 +24,14 @@ public final class SwapMap {
     private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
     private final byte[] map;
-    private final byte[] returning;
+    private final byte[] inSlotCache;
     private final byte[] data;
     private final @PfnNo int[] cache;
     private final Geometry geometry;
     private final byte[] deviceStates;
 
     /** How many slots of each swap device are in the swap slot cache. */
-    private final int[] returningIn;
+    private final int[] slotCacheCounts;
 
     /** How many slots of each swap device are not free. */
     private final int[] used;
@@ -39,12 +39,12 @@ public final class SwapMap {
     public SwapMap(Geometry geometry) {
         this.geometry = geometry;
         deviceStates = new byte[geometry.devices()];
-        returningIn = new int[geometry.devices()];
+        slotCacheCounts = new int[geometry.devices()];
         Arrays.fill(deviceStates, (byte) SwapDeviceState.ON.ordinal());
         used = new int[geometry.devices()];
         int slots = geometry.slots();
         map = new byte[slots];
-        returning = new byte[slots];
+        inSlotCache = new byte[slots];
         data = new byte[slots];
         cache = new @PfnNo int[slots];
         Arrays.fill(cache, Ids.NO_PFN);
@@ -85,14 +85,14 @@ public final class SwapMap {
         return used[device] == geometry.slotsPerDevice();
     }
 
-    private void putReturning(@SlotNo int slot, int value) {
-        returningIn[geometry.swapDeviceOf(slot)] += value - returning[slot];
-        returning[slot] = (byte) value;
+    private void putInSlotCache(@SlotNo int slot, int value) {
+        slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
+        inSlotCache[slot] = (byte) value;
     }
 
     /** Whether some slot of a swap device is in the swap slot cache. */
-    public boolean anyReturning(int device) {
-        return returningIn[device] > 0;
+    public boolean anyInSlotCache(int device) {
+        return slotCacheCounts[device] > 0;
     }
 
     /** Writes a {@code swap_map} byte and updates the usage counter. */
@@ -106,7 +106,7 @@ public final class SwapMap {
 
     /** Builds the swap entry for a slot. */
     public long entry(@SlotNo int slot, boolean exclusive) {
-        return PteCodec.swap(geometry.swapDeviceOf(slot), geometry.placeOf(slot), exclusive);
+        return PteCodec.swap(geometry.swapDeviceOf(slot), geometry.offsetOnDevice(slot), exclusive);
     }
 
     /** The slot of a swap entry. */
@@ -117,8 +117,8 @@ public final class SwapMap {
     // ---- one slot
 
     public SlotState state(@SlotNo int slot) {
-        if (returning(slot)) {
-            return SlotState.RETURNING;
+        if (inSlotCache(slot)) {
+            return SlotState.IN_SLOT_CACHE;
         }
         return free(slot) ? SlotState.FREE : SlotState.IN_USE;
     }
@@ -127,8 +127,8 @@ public final class SwapMap {
         return map[slot] == 0;
     }
 
-    public boolean returning(@SlotNo int slot) {
-        return returning[slot] != 0;
+    public boolean inSlotCache(@SlotNo int slot) {
+        return inSlotCache[slot] != 0;
     }
 
     /** The slot's swap count. */
@@ -142,7 +142,7 @@ public final class SwapMap {
 
     /** Whether a swap cache bypass holds {@code SWAP_HAS_CACHE} on the slot. */
     public boolean claimed(@SlotNo int slot) {
-        return hasCache(slot) && cache[slot] == Ids.NO_PFN && !returning(slot);
+        return hasCache(slot) && cache[slot] == Ids.NO_PFN && !inSlotCache(slot);
     }
 
     /** {@code swap_duplicate}: increments the swap count. Returns false, changing nothing, at {@link #MAX_COUNT}. */
@@ -177,16 +177,16 @@ public final class SwapMap {
      * Puts an unused slot in the swap slot cache. Its data can no longer be read, and is zeroed so that equivalent
      * states compare equal.
      */
-    public void setReturning(@SlotNo int slot) {
+    public void setInSlotCache(@SlotNo int slot) {
         put(slot, HAS_CACHE);
-        putReturning(slot, 1);
+        putInSlotCache(slot, 1);
         data[slot] = 0;
     }
 
     /** Frees the slot and discards its data ({@code swap_slot_free_notify}). */
     public void setFree(@SlotNo int slot) {
         put(slot, 0);
-        putReturning(slot, 0);
+        putInSlotCache(slot, 0);
         data[slot] = 0;
     }
 
@@ -238,21 +238,21 @@ public final class SwapMap {
     }
 
     /**
-     * Frees a slot that passes {@link #isSole}, to the swap slot cache if {@code returns}. The caller must account for
-     * it with {@link #left}.
+     * Frees a slot that passes {@link #isSole}, to the swap slot cache if {@code toSlotCache}. The caller must account
+     * for it with {@link #left}.
      */
-    public void leave(@SlotNo int slot, boolean returns) {
-        map[slot] = (byte) (returns ? HAS_CACHE : 0);
+    public void leave(@SlotNo int slot, boolean toSlotCache) {
+        map[slot] = (byte) (toSlotCache ? HAS_CACHE : 0);
         data[slot] = 0;
-        if (returns) {
-            returning[slot] = 1;
+        if (toSlotCache) {
+            inSlotCache[slot] = 1;
         }
     }
 
     /** Accounts for {@code count} calls of {@link #leave} on a swap device. */
-    public void left(int device, int count, boolean returns) {
-        if (returns) {
-            returningIn[device] += count;
+    public void left(int device, int count, boolean toSlotCache) {
+        if (toSlotCache) {
+            slotCacheCounts[device] += count;
         } else {
             used[device] -= count;
         }
@@ -262,7 +262,7 @@ public final class SwapMap {
 
     public void save(Snapshot.Writer out) {
         out.put(map);
-        out.put(returning);
+        out.put(inSlotCache);
         out.put(data);
         out.put(cache);
         out.put(deviceStates);
@@ -270,12 +270,12 @@ public final class SwapMap {
 
     public void load(Snapshot.Reader in) {
         in.get(map);
-        in.get(returning);
+        in.get(inSlotCache);
         in.get(data);
         in.get(cache);
         in.get(deviceStates);
         count(map, used);
-        count(returning, returningIn);
+        count(inSlotCache, slotCacheCounts);
     }
 
     /** How many slots of each swap device have a byte that is not 0. */
@@ -293,7 +293,7 @@ public final class SwapMap {
     /** Describes an inconsistent slot counter, or returns an empty string. */
     public String miscounted() {
         String wrong = miscounted(map, used, "are not free");
-        return wrong.isEmpty() ? miscounted(returning, returningIn, "are in the swap slot cache") : wrong;
+        return wrong.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : wrong;
     }
 
     private String miscounted(byte[] bytes, int[] counts, String which) {
@@ -310,6 +310,11 @@ public final class SwapMap {
 
     /** Heap usage in bytes. */
     public long bytes() {
-        return map.length + returning.length + data.length + 4L * cache.length + deviceStates.length + 8L * used.length;
+        return map.length
+                + inSlotCache.length
+                + data.length
+                + 4L * cache.length
+                + deviceStates.length
+                + 8L * used.length;
     }
 }

@@ -15,7 +15,7 @@ class GuaranteeTest {
                 .hasSize(10);
         assertThat(Guarantee.of(new MteSwapTags() {
                     @Override
-                    protected void firstTags(@PfnNo int pfn) {}
+                    protected void initTags(@PfnNo int pfn) {}
 
                     @Override
                     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
@@ -28,6 +28,6 @@ class GuaranteeTest {
                         Guarantee.MOVE_IDLE,
                         Guarantee.UNMAP_IDLE,
                         Guarantee.FREE_CLEARS_FLAGS,
-                        Guarantee.KNOWS_SLOTS_WITHOUT);
+                        Guarantee.KNOWS_UNTAGGED_SLOTS);
     }
 }

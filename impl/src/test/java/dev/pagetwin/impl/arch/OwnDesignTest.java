@@ -52,7 +52,7 @@ class OwnDesignTest {
         }
 
         @Override
-        public boolean dueTags(int mm, int va, int slot, byte[] tagsOut) {
+        public boolean expectedTags(int mm, int va, int slot, byte[] tagsOut) {
             if (records.containsKey(slot)) {
                 NibbleTags.unpack(records.get(slot), 0, tagsOut);
             }
@@ -60,8 +60,8 @@ class OwnDesignTest {
         }
 
         @Override
-        public void orphans(Consumer<String> tell) {
-            records.keySet().stream().filter(env()::slotFree).sorted().forEach(slot -> tell.accept("slot " + slot));
+        public void leakedTags(Consumer<String> report) {
+            records.keySet().stream().filter(env()::slotFree).sorted().forEach(slot -> report.accept("slot " + slot));
         }
     }
 
@@ -79,7 +79,7 @@ class OwnDesignTest {
         k.swapIn.read(0, 0, true);
         k.swapIn.map(0);
         assertThat(k.ldg.ldg(0, 0, 1)).isEqualTo(ResultCode.value(6));
-        k.view().orphans(orphan -> assertThat(orphan).isNull());
+        k.view().leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
     }
 
     @Test

@@ -140,10 +140,10 @@ class BulkTest {
             for (int i = 0; i < 3 * g.vas(); i++) {
                 k.zap.zap(mm);
                 k.mremap.clear(mm);
-                k.mremap.entry(mm, false);
+                k.mremap.movePte(mm, false);
                 k.mprotect.clearTags(mm);
-                k.mprotect.entry(mm);
-                k.fork.entry(mm, false);
+                k.mprotect.changePte(mm);
+                k.fork.copyPte(mm, false);
                 k.cow.map(mm);
                 k.swapIn.map(mm);
                 k.swapIn.retry(mm);
@@ -331,7 +331,7 @@ class BulkTest {
         if (call == Call.EXIT) {
             assertThat(bulk.fork(0, 1)).isEqualTo(ResultCode.OK);
         }
-        long alikeBefore = bulk.takenAlike();
+        long alikeBefore = bulk.batchedPtes();
         assertThat(
                         switch (call) {
                             case POPULATE -> bulk.populate(0, 0, n, 0, 7);
@@ -346,6 +346,6 @@ class BulkTest {
                             case EXIT -> bulk.exit(1);
                         })
                 .isEqualTo(ResultCode.OK);
-        assertThat(bulk.takenAlike() - alikeBefore).isEqualTo(alike);
+        assertThat(bulk.batchedPtes() - alikeBefore).isEqualTo(alike);
     }
 }

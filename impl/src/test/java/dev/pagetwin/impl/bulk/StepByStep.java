@@ -32,7 +32,7 @@ final class StepByStep {
     }
 
     long fork(int mm, int child) {
-        return whole(mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.entry(mm, false));
+        return whole(mm, CallKind.FORKING, k.fork.fork(mm, child), () -> k.fork.copyPte(mm, false));
     }
 
     long exit(int mm) {
@@ -45,7 +45,7 @@ final class StepByStep {
 
     long mprotect(int mm, int va, int len, Prot prot, boolean mte) {
         return whole(mm, CallKind.PROTECTING, k.mprotect.mprotect(mm, va, len, prot, mte), () -> {
-            long answer = k.mprotect.entry(mm);
+            long answer = k.mprotect.changePte(mm);
             boolean clear = ResultCode.isRejected(answer) && ResultCode.rejection(answer) == Rejection.TAGS_NOT_CLEARED;
             return clear ? k.mprotect.clearTags(mm) : answer;
         });
@@ -57,7 +57,7 @@ final class StepByStep {
                 mm,
                 CallKind.MOVING,
                 begun,
-                () -> view.callNext(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.entry(mm, false));
+                () -> view.callNext(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.movePte(mm, false));
         return whole(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
     }
 
@@ -156,7 +156,7 @@ final class StepByStep {
         }
     }
 
-    private void bringIn(int slot, int page) {
+    private void readIntoSwapCache(int slot, int page) {
         if (view.cachedAt(slot) == Ids.NO_PFN && freeFrame(page) != Kernel.NONE) {
             k.readahead.readahead(slot, freeFrame(page));
         }
@@ -171,7 +171,7 @@ final class StepByStep {
             for (int va = 0; va < g.vas(); va++) {
                 if (view.pteSwap(mm, va) && g.swapDeviceOf(view.pteSlot(mm, va)) == device) {
                     int slot = view.pteSlot(mm, va);
-                    bringIn(slot, page);
+                    readIntoSwapCache(slot, page);
                     k.unuse.unuse(mm, va);
                     freeSwap(slot);
                 }
@@ -180,7 +180,7 @@ final class StepByStep {
         for (int off = 0; off < g.offsets(); off++) {
             int slot = view.fileSlot(off);
             if (slot != Ids.NO_SLOT && g.swapDeviceOf(slot) == device) {
-                bringIn(slot, page);
+                readIntoSwapCache(slot, page);
                 k.shmem.unuse(off);
                 freeSwap(slot);
             }

@@ -49,7 +49,7 @@ class FrameWordTest {
                 taken++;
             }
             boolean writable = random.nextBoolean();
-            boolean wanted = FrameWord.asWanted(word, FrameWord.wanting(exposes, writable));
+            boolean wanted = FrameWord.hasRequiredBits(word, FrameWord.requiredBits(exposes, writable));
             assertThat(wanted)
                     .isEqualTo(parts.order(0) == 0
                             && (!exposes || parts.has(0, FrameWord.MTE_TAGGED))

@@ -88,7 +88,7 @@ class FrameWordsTest {
 
     private void add(Random random, int at, int[] frame, int part, int which) {
         int more = random.nextInt(4) == 0 ? random.nextInt(300) - 150 : random.nextBoolean() ? 1 : -1;
-        boolean near = FrameWords.countsAreNear(words.words[at]);
+        boolean near = FrameWords.countsFitInline(words.words[at]);
         boolean fits =
                 Math.min(frame[REFERENCES], frame[MAPPINGS]) >= 0 && Math.max(frame[REFERENCES], frame[MAPPINGS]) < 254;
         assertThat(near).isEqualTo(fits);

@@ -70,17 +70,17 @@ class TagMemoryTest {
             slab.set(Ids.pfn(pfn), 1, 5);
         }
         long bytes = slab.bytesOfTags();
-        assertThat(slab.pieces()).isEqualTo(FRAMES);
+        assertThat(slab.objects()).isEqualTo(FRAMES);
         for (int pfn = 0; pfn < FRAMES; pfn++) {
             slab.zero(Ids.pfn(pfn));
         }
-        assertThat(slab.pieces()).isZero();
+        assertThat(slab.objects()).isZero();
         for (int pfn = 0; pfn < FRAMES; pfn++) {
             for (int i = 0; i < granules; i++) {
                 slab.set(Ids.pfn(pfn), i, 7);
             }
         }
-        assertThat(slab.pieces()).isZero();
+        assertThat(slab.objects()).isZero();
         assertThat(slab.bytesOfTags()).isEqualTo(bytes);
         assertThat(slab.malformed()).isEmpty();
     }

@@ -30,7 +30,7 @@ class LargeTest {
         ok(k.mprotect.mprotect(0, 1, 3, Prot.RW, true));
         for (int va = 1; va < 4; va++) {
             ok(k.mprotect.clearTags(0));
-            ok(k.mprotect.entry(0));
+            ok(k.mprotect.changePte(0));
         }
         for (int va = 1; va < 4; va++) {
             ok(k.stg.stg(0, va, 2, va + 1));
@@ -52,7 +52,7 @@ class LargeTest {
     }
 
     private static boolean kept(Kernel k, int slot) {
-        return k.view().dueTags(-1, -1, slot, new byte[3]);
+        return k.view().expectedTags(-1, -1, slot, new byte[3]);
     }
 
     private static void readsBack(Kernel k) {

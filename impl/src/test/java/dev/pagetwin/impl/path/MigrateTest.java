@@ -105,7 +105,7 @@ class MigrateTest {
     void aCallThatHoldsThePageLetsTheMoveFail() {
         Kernel k = tagged(new MteSwapTags());
         ok(k.fork.fork(0, 1));
-        ok(k.fork.entry(0, false));
+        ok(k.fork.copyPte(0, false));
         ok(k.cow.copy(1, 0, 2, false));
         ok(k.migrate.isolate(0));
         ok(k.migrate.unmap(0, 0));

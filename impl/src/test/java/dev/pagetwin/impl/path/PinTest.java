@@ -77,7 +77,7 @@ class PinTest {
         ok(k.pin.pin(0, 0, true));
         ok(k.dma.dma(0, 0, 5));
         ok(k.fork.fork(0, 1));
-        assertThat(k.fork.entry(0, false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
+        assertThat(k.fork.copyPte(0, false)).isEqualTo(ResultCode.rejected(Rejection.PINNED));
         ok(k.forkCopy.forkCopy(0, 1));
         assertThat(k.load.load(1, 0)).isEqualTo(ResultCode.value(5));
         assertThat(k.ldg.ldg(1, 0, 1)).isEqualTo(ResultCode.value(7));
@@ -103,7 +103,7 @@ class PinTest {
     void unsharingLeavesTheEntryReadOnly() {
         pinned();
         ok(k.fork.fork(0, 1));
-        ok(k.fork.entry(0, false));
+        ok(k.fork.copyPte(0, false));
         assertThat(k.pin.pin(1, 0, false)).isEqualTo(ResultCode.rejected(Rejection.NOT_EXCLUSIVE));
         ok(k.unshare.copy(1, 0, 1, false));
         ok(k.cow.map(1));

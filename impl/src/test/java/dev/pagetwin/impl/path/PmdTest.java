@@ -88,13 +88,13 @@ class PmdTest {
     void itMovesWholeToAnAlignedPlaceAndPageByPageElsewhere() {
         Kernel k = owner();
         ok(k.mremap.mremap(0, FIRST, 4, 4, 8));
-        ok(k.mremap.entry(0, false));
+        ok(k.mremap.movePte(0, false));
         assertThat(k.view().pteHuge(0, 8)).isTrue();
         readsBack(k, 0, 8);
         ok(k.mremap.mremap(0, 8, 4, 4, 14));
         assertThat(k.view().pteHuge(0, 8)).isFalse();
         for (int i = 0; i < 4; i++) {
-            ok(k.mremap.entry(0, false));
+            ok(k.mremap.movePte(0, false));
         }
         readsBack(k, 0, 14);
     }
@@ -103,7 +103,7 @@ class PmdTest {
     void forkSharesItAndAWriteSplitsItUnlessTheOtherHasGone() {
         Kernel k = owner();
         ok(k.fork.fork(0, 1));
-        ok(k.fork.entry(0, false));
+        ok(k.fork.copyPte(0, false));
         readsBack(k, 1, FIRST);
         assertThat(k.view().refcount(4)).isEqualTo(2);
         assertThat(k.pmd.reuse(0, FIRST)).isEqualTo(ResultCode.rejected(Rejection.SHARED));

@@ -73,7 +73,7 @@ class SeamTest {
         k.fault.fault(0, 0, true, 0);
         k.store.store(0, 0, 1);
         k.fork.fork(0, 1);
-        k.fork.entry(0, false);
+        k.fork.copyPte(0, false);
         k.exit.exit(1);
         k.checkRep();
         k.zap.zap(1);
@@ -103,7 +103,7 @@ class SeamTest {
                     }
 
                     @Override
-                    protected boolean entryUnchanged(int mm, int va, int slot) {
+                    protected boolean pteSame(int mm, int va, int slot) {
                         return true;
                     }
                 }),
@@ -115,7 +115,7 @@ class SeamTest {
                 }),
                 Paths.REFERENCE.with(Reclaim.class, core -> new Reclaim(core) {
                     @Override
-                    protected void giveBack(int slot) {}
+                    protected void undoSwapDuplicate(int slot) {}
                 }),
                 Paths.REFERENCE.with(Migrate.class, core -> new Migrate(core) {
                     @Override
@@ -138,8 +138,8 @@ class SeamTest {
                 }),
                 Paths.REFERENCE.with(Pageout.class, core -> new Pageout(core) {
                     @Override
-                    protected @Nullable Rejection takesSlot(int slot) {
-                        Rejection no = super.takesSlot(slot);
+                    protected @Nullable Rejection canAllocSlot(int slot) {
+                        Rejection no = super.canAllocSlot(slot);
                         return no == Rejection.SLOT_IN_USE ? null : no;
                     }
                 }));

@@ -62,10 +62,10 @@ class ShmemTest {
         ok(k.shmem.fault(0, 0, false));
     }
 
-    private static List<String> orphans(Kernel k) {
-        List<String> orphans = new ArrayList<>();
-        k.view().orphans(orphans::add);
-        return orphans;
+    private static List<String> leakedTags(Kernel k) {
+        List<String> leakedTags = new ArrayList<>();
+        k.view().leakedTags(leakedTags::add);
+        return leakedTags;
     }
 
     @Test
@@ -75,14 +75,14 @@ class ShmemTest {
             swapIn(k);
             assertThat(k.ldg.ldg(0, 0, 2)).as(design.toString()).isEqualTo(ResultCode.value(7));
             assertThat(k.load.load(0, 0)).isEqualTo(ResultCode.value(3));
-            assertThat(orphans(k)).isEmpty();
+            assertThat(leakedTags(k)).isEmpty();
         }
     }
 
     @Test
     void adiAsPostedSavesNothingOfASharedPage() {
         Kernel k = swapped(new Adi());
-        assertThat(k.view().dueFileTags(0, 0, new byte[3])).isFalse();
+        assertThat(k.view().expectedFileTags(0, 0, new byte[3])).isFalse();
     }
 
     @Test
@@ -132,7 +132,7 @@ class ShmemTest {
             ok(k.punch.punch(0));
             k.checkRep();
             assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
-            assertThat(orphans(k)).isEmpty();
+            assertThat(leakedTags(k)).isEmpty();
         }
     }
 

@@ -123,7 +123,7 @@ public enum Rejection {
     /** The swap device is not off. */
     SWAP_NOT_OFF,
     /** No swapoff is running on this swap device. */
-    SWAP_NOT_LEAVING,
+    NO_SWAPOFF_RUNNING,
     /** A swapoff is running on another swap device. */
     SWAPOFF_RUNNING,
     /** A swap device of higher priority has room. */
@@ -135,7 +135,7 @@ public enum Rejection {
     /** The slot still has users. */
     SLOT_HAS_USERS,
     /** The slot is not waiting in the swap slot cache. */
-    SLOT_NOT_RETURNING,
+    NOT_IN_SLOT_CACHE,
     /** A swap cache bypass read has claimed the slot. */
     SLOT_CLAIMED,
     /** The slot can be read, so the fault has no reason to start again. */

@@ -7,9 +7,9 @@ package dev.pagetwin.spec.id;
  * <caption>Transitions</caption>
  * <tr><th>from</th><th>to</th><th>by</th></tr>
  * <tr><td>FREE</td><td>IN_USE</td><td>{@code reclaim.add-to-swap}</td></tr>
- * <tr><td>IN_USE</td><td>RETURNING</td><td>the last user gone and no page cached, swap slot cache on</td></tr>
+ * <tr><td>IN_USE</td><td>IN_SLOT_CACHE</td><td>the last user gone and no page cached, swap slot cache on</td></tr>
  * <tr><td>IN_USE</td><td>FREE</td><td>the same, swap slot cache off or swapoff running</td></tr>
- * <tr><td>RETURNING</td><td>FREE</td><td>{@code flush-slot}, {@code swapoff}</td></tr>
+ * <tr><td>IN_SLOT_CACHE</td><td>FREE</td><td>{@code flush-slot}, {@code swapoff}</td></tr>
  * </table>
  */
 public enum SlotState {
@@ -18,5 +18,5 @@ public enum SlotState {
     /** Referenced by swap entries, the swap cache or a swap cache bypass read. */
     IN_USE,
     /** Unreferenced, in the per-CPU swap slot cache; may still have saved tags. */
-    RETURNING
+    IN_SLOT_CACHE
 }

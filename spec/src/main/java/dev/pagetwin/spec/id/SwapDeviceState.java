@@ -4,5 +4,5 @@ package dev.pagetwin.spec.id;
 public enum SwapDeviceState {
     OFF,
     ON,
-    LEAVING
+    IN_SWAPOFF
 }

@@ -18,11 +18,11 @@ final class AccessibleTagsHaveStorage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (m.managed() && pte instanceof Pte.Present entry && entry.exposesTags()) {
-                        reach.expect(m.hasStorage(entry.page()), mm, va);
+                        checks.expect(m.hasStorage(entry.page()), mm, va);
                     }
                 }));
     }

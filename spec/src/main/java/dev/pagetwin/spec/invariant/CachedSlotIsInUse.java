@@ -19,12 +19,12 @@ final class CachedSlotIsInUse implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.folios().forEach((page, folio) -> {
             SlotId slot = folio.slot();
             if (slot != null) {
                 for (int i = 0; i < folio.pages(); i++) {
-                    reach.expect(m.slot(slot.plus(i)).state() == SlotState.IN_USE, page, slot);
+                    checks.expect(m.slot(slot.plus(i)).state() == SlotState.IN_USE, page, slot);
                 }
             }
         });

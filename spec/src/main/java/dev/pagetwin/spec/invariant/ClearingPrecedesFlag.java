@@ -15,12 +15,12 @@ final class ClearingPrecedesFlag implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms().forEach((id, mm) -> {
             if (mm.call() instanceof Call.Protecting p
                     && p.clearing()
                     && mm.ptes().get(p.next()) instanceof Pte.Present e) {
-                reach.expect(m.page(e.page()).tagState() == TagState.LOCKED, id, p.next());
+                checks.expect(m.page(e.page()).tagState() == TagState.LOCKED, id, p.next());
             }
         });
     }

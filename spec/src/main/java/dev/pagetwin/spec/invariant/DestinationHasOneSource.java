@@ -19,7 +19,7 @@ final class DestinationHasOneSource implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.folios().forEach((page, folio) -> {
             if (folio.lock() == FolioLock.DESTINATION) {
                 int sources = m.folios().count(source -> {
@@ -28,7 +28,7 @@ final class DestinationHasOneSource implements Invariant {
                             && to != null
                             && to.page().equals(page);
                 });
-                reach.expect(sources == 1, page);
+                checks.expect(sources == 1, page);
             }
         });
     }

@@ -19,10 +19,10 @@ final class DisabledSwapDeviceIsEmpty implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.slots().forEach((id, slot) -> {
             if (m.deviceStateOf(id) == SwapDeviceState.OFF) {
-                reach.expect(slot.state() == SlotState.FREE, id);
+                checks.expect(slot.state() == SlotState.FREE, id);
             }
         });
     }

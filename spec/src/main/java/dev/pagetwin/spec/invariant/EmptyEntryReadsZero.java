@@ -18,17 +18,17 @@ final class EmptyEntryReadsZero implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
                     if (!vma.shared() && !mm.ptes().has(va) && !m.pteLocked(id, va)) {
                         Content stored = mm.ghost().get(va);
-                        reach.expect(stored == null || stored.isZero(), id, va);
+                        checks.expect(stored == null || stored.isZero(), id, va);
                     }
                 }));
         m.file().ghost().forEach((offset, stored) -> {
             if (!m.file().entries().has(offset)) {
-                reach.expect(stored.isZero(), "somebody", offset);
+                checks.expect(stored.isZero(), "somebody", offset);
             }
         });
     }

@@ -20,21 +20,21 @@ final class ExclusivePageHasOneOwner implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (m.page(entry.page()).exclusive()) {
-                reach.expect(owners(m, entry.page()) == 1, mm, va);
+                checks.expect(owners(m, entry.page()) == 1, mm, va);
             }
         });
         PteWalker.migrating(m, (mm, va, entry, stored) -> {
-            if (entry.exclusive() && !m.file().holds(m.broughtBack(entry.page()))) {
-                reach.expect(owners(m, m.broughtBack(entry.page())) == 1, mm, va);
+            if (entry.exclusive() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                checks.expect(owners(m, m.migrationTarget(entry.page())) == 1, mm, va);
             }
         });
         PteWalker.swapped(m, (mm, va, entry, stored) -> {
             if (entry.exclusive()) {
                 Pfn cached = m.cachedAt(entry.slot());
-                reach.expect((cached == null ? m.users(entry.slot()) : owners(m, cached)) == 1, mm, va);
+                checks.expect((cached == null ? m.users(entry.slot()) : owners(m, cached)) == 1, mm, va);
             }
         });
     }
@@ -44,7 +44,7 @@ final class ExclusivePageHasOneOwner implements Invariant {
         SlotId slot = m.slotOf(page);
         return m.mappings(page)
                 + m.entries(pte -> pte instanceof Pte.Migration e
-                        && m.broughtBack(e.page()).equals(page))
+                        && m.migrationTarget(e.page()).equals(page))
                 + (slot == null ? 0 : m.users(slot));
     }
 }

@@ -17,10 +17,10 @@ final class ExposedTagsAreValid implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (entry.exposesTags()) {
-                reach.expect(m.page(entry.page()).tagged(), mm, va);
+                checks.expect(m.page(entry.page()).tagged(), mm, va);
             }
         });
     }

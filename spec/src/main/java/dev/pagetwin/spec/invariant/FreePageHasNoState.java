@@ -17,10 +17,10 @@ final class FreePageHasNoState implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.pages().forEach((id, page) -> {
             if (m.free(id)) {
-                reach.expect(page.equals(m.blank()), id);
+                checks.expect(page.equals(m.blank()), id);
             }
         });
     }

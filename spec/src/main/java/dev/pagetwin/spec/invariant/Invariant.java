@@ -23,7 +23,7 @@ public interface Invariant {
     }
 
     /** Reports every place where the premise holds, and whether the property does. */
-    void judge(Machine m, Accounting ledger, Checks reach);
+    void judge(Machine m, Accounting accounting, Checks checks);
 
     /** The name. */
     default String name() {

@@ -17,7 +17,7 @@ final class MapcountMatchesMappings implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        m.pages().forEach((page, content) -> reach.expect(ledger.mappings().at(page) == m.mappings(page), page));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        m.pages().forEach((page, content) -> checks.expect(accounting.mappings().at(page) == m.mappings(page), page));
     }
 }

@@ -18,11 +18,11 @@ final class MappedPageIsAllocated implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        PteWalker.present(m, (mm, va, entry, stored) -> reach.expect(!m.free(entry.page()), mm, va));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        PteWalker.present(m, (mm, va, entry, stored) -> checks.expect(!m.free(entry.page()), mm, va));
         m.file().entries().forEach((offset, entry) -> {
             if (entry instanceof FileEntry.Resident r) {
-                reach.expect(!m.free(r.page()), offset);
+                checks.expect(!m.free(r.page()), offset);
             }
         });
     }

@@ -19,10 +19,10 @@ final class MigrationEntryPageIsLocked implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.migrating(m, (mm, va, entry, stored) -> {
             Pfn page = entry.page();
-            reach.expect(!m.free(page) && m.folio(page).lock() == FolioLock.MIGRATION, mm, va);
+            checks.expect(!m.free(page) && m.folio(page).lock() == FolioLock.MIGRATION, mm, va);
         });
     }
 }

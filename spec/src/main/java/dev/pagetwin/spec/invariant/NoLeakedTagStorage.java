@@ -17,8 +17,9 @@ final class NoLeakedTagStorage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        reach.expect(
-                ledger.orphans().isEmpty(), ledger.orphans().stream().limit(1).toArray());
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        checks.expect(
+                accounting.leakedTags().isEmpty(),
+                accounting.leakedTags().stream().limit(1).toArray());
     }
 }

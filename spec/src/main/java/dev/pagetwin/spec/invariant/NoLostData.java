@@ -17,7 +17,7 @@ final class NoLostData implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        PteWalker.away(m, (mm, va, back, stored) -> reach.expect(back.data() == stored.data(), mm, va));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        PteWalker.nonPresent(m, (mm, va, back, stored) -> checks.expect(back.data() == stored.data(), mm, va));
     }
 }

@@ -18,13 +18,14 @@ final class NoLostTags implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        PteWalker.away(m, (mm, va, back, stored) -> reach.expect(back.tags().equals(stored.tags()), mm, va));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        PteWalker.nonPresent(
+                m, (mm, va, back, stored) -> checks.expect(back.tags().equals(stored.tags()), mm, va));
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (!entry.exposesTags()) {
                 Page page = m.page(entry.page());
                 // NoStaleTags checks for another owner's tags.
-                reach.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
+                checks.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
             }
         });
     }

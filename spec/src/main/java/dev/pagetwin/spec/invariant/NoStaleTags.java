@@ -17,10 +17,10 @@ final class NoStaleTags implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (!entry.exposesTags() && m.page(entry.page()).tagged()) {
-                reach.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
+                checks.expect(m.page(entry.page()).tags().equals(stored.tags()), mm, va);
             }
         });
     }

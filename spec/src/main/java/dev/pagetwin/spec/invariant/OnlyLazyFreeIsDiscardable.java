@@ -18,12 +18,12 @@ final class OnlyLazyFreeIsDiscardable implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             Folio folio = m.folios().get(entry.page());
             boolean clean = folio != null && folio.lazyFree() && !folio.dirty() && !entry.dirty();
             if (clean && m.references(entry.page()) == m.mappings(entry.page())) {
-                reach.expect(stored.mayVanish() || stored.isZero(), mm, va);
+                checks.expect(stored.discardable() || stored.isZero(), mm, va);
             }
         });
     }

@@ -17,10 +17,10 @@ final class PinnedPageIsExclusive implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (m.pins(entry.page()) > 0) {
-                reach.expect(m.page(entry.page()).exclusive(), mm, va);
+                checks.expect(m.page(entry.page()).exclusive(), mm, va);
             }
         });
     }

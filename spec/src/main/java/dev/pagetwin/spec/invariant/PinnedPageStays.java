@@ -18,12 +18,12 @@ final class PinnedPageStays implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((id, mm) -> mm.pins().forEach((va, pin) -> {
                     if (pin.placed()) {
                         Pte.Present entry = mm.present(va);
-                        reach.expect(entry != null && entry.page().equals(pin.page()), id, va);
+                        checks.expect(entry != null && entry.page().equals(pin.page()), id, va);
                     }
                 }));
     }

@@ -18,10 +18,10 @@ final class PmdMapsOneFolio implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((id, mm) -> mm.leaves()
-                        .forEach((va, leaf) -> reach.expect(
+                        .forEach((va, leaf) -> checks.expect(
                                 isWhole(m, mm.page(va), leaf.order()) && isOne(mm, va, leaf.pages()), id, va)));
     }
 

@@ -17,8 +17,8 @@ final class ProgramReadsItsData implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(
-                m, (mm, va, entry, stored) -> reach.expect(m.page(entry.page()).data() == stored.data(), mm, va));
+                m, (mm, va, entry, stored) -> checks.expect(m.page(entry.page()).data() == stored.data(), mm, va));
     }
 }

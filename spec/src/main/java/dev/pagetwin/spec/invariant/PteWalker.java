@@ -56,7 +56,7 @@ final class PteWalker {
 
     /** Visitor for the content behind a non-present PTE or a shmem offset. */
     interface NonPresentVisitor {
-        void visit(Object whose, Id at, Page back, Content stored);
+        void visit(Object owner, Id at, Page restored, Content stored);
     }
 
     static void swapped(Machine m, SwapVisitor visitor) {
@@ -77,9 +77,9 @@ final class PteWalker {
                 }));
     }
 
-    static void away(Machine m, NonPresentVisitor visitor) {
-        swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, comesBack(m, entry.slot()), stored));
-        migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.broughtBack(entry.page())), stored));
+    static void nonPresent(Machine m, NonPresentVisitor visitor) {
+        swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, afterSwapIn(m, entry.slot()), stored));
+        migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.migrationTarget(entry.page())), stored));
         m.mms().forEach((id, mm) -> {
             if (mm.call() instanceof Call.Installing fault) {
                 visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
@@ -90,21 +90,21 @@ final class PteWalker {
             if (entry instanceof FileEntry.Resident r) {
                 visitor.visit("somebody", offset, m.page(r.page()), stored);
             } else if (entry instanceof FileEntry.Swapped s) {
-                visitor.visit("somebody", offset, comesBack(m, s.slot()), stored);
+                visitor.visit("somebody", offset, afterSwapIn(m, s.slot()), stored);
             }
         });
     }
 
     /** The result of a swap-in: the swap cache page with its tags restored, else the slot's content. */
-    private static Page comesBack(Machine m, SlotId id) {
+    private static Page afterSwapIn(Machine m, SlotId id) {
         Slot slot = m.slot(id);
         var cached = m.cachedAt(id);
         if (cached == null) {
-            return slot.due();
+            return slot.expected();
         }
         Page page = m.page(cached);
-        return page.tagged() || !slot.due().tagged()
+        return page.tagged() || !slot.expected().tagged()
                 ? page
-                : page.withTags(slot.due().tags());
+                : page.withTags(slot.expected().tags());
     }
 }

@@ -19,13 +19,13 @@ final class PteWithoutStorageIsProtNone implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (pte instanceof Pte.Present entry && entry.waits()) {
                         boolean vma =
                                 !space.vmas().has(va) || space.vmas().at(va).mte();
-                        reach.expect(entry.prot() == Prot.NONE && entry.tagged() && vma, mm, va);
+                        checks.expect(entry.prot() == Prot.NONE && entry.tagged() && vma, mm, va);
                     }
                 }));
     }

@@ -17,7 +17,9 @@ final class RefcountMatchesReferences implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        m.pages().forEach((page, content) -> reach.expect(ledger.references().at(page) == m.references(page), page));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        m.pages()
+                .forEach(
+                        (page, content) -> checks.expect(accounting.references().at(page) == m.references(page), page));
     }
 }

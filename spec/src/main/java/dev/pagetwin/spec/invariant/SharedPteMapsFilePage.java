@@ -13,14 +13,14 @@ final class SharedPteMapsFilePage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
                     var offset = vma.offset();
                     var page = mm.page(va);
                     if (offset != null && page != null) {
-                        reach.expect(
-                                Objects.equals(m.broughtBack(page), m.file().resident(offset)), id, va);
+                        checks.expect(
+                                Objects.equals(m.migrationTarget(page), m.file().resident(offset)), id, va);
                     }
                 }));
     }

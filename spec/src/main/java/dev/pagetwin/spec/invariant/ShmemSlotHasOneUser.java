@@ -13,10 +13,10 @@ final class ShmemSlotHasOneUser implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.file().entries().forEach((offset, entry) -> {
             if (entry instanceof FileEntry.Swapped s) {
-                reach.expect(m.users(s.slot()) == 1, offset);
+                checks.expect(m.users(s.slot()) == 1, offset);
             }
         });
     }

@@ -19,12 +19,12 @@ final class SlotHasOnePage implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.folios().forEach((page, folio) -> {
             SlotId slot = folio.slot();
             if (slot != null) {
                 for (int i = 0; i < folio.pages(); i++) {
-                    reach.expect(Objects.equals(page.plus(i), m.cachedAt(slot.plus(i))), page, slot);
+                    checks.expect(Objects.equals(page.plus(i), m.cachedAt(slot.plus(i))), page, slot);
                 }
             }
         });

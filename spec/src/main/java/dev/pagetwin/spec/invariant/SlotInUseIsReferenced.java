@@ -18,10 +18,10 @@ final class SlotInUseIsReferenced implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_USE) {
-                reach.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
+                checks.expect(m.users(id) > 0 || m.cachedAt(id) != null || m.claimed(id), id);
             }
         });
     }

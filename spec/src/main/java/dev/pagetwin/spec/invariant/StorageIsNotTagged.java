@@ -17,11 +17,11 @@ final class StorageIsNotTagged implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.folios()
                 .forEach((head, folio) -> m.pagesOf(head).forEach(page -> {
                     if (m.blockAround(page) != null) {
-                        reach.expect(!m.page(page).reserved(), page);
+                        checks.expect(!m.page(page).reserved(), page);
                     }
                 }));
     }

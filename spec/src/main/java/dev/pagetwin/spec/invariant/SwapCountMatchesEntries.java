@@ -12,7 +12,7 @@ final class SwapCountMatchesEntries implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        m.slots().forEach((id, slot) -> reach.expect(ledger.users().at(id) == m.users(id), id));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        m.slots().forEach((id, slot) -> checks.expect(accounting.users().at(id) == m.users(id), id));
     }
 }

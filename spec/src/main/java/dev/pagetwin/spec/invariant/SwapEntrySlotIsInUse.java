@@ -19,12 +19,12 @@ final class SwapEntrySlotIsInUse implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.swapped(
-                m, (mm, va, entry, stored) -> reach.expect(m.slot(entry.slot()).state() == SlotState.IN_USE, mm, va));
+                m, (mm, va, entry, stored) -> checks.expect(m.slot(entry.slot()).state() == SlotState.IN_USE, mm, va));
         m.file().entries().forEach((offset, entry) -> {
             if (entry instanceof FileEntry.Swapped s) {
-                reach.expect(m.slot(s.slot()).state() == SlotState.IN_USE, offset);
+                checks.expect(m.slot(s.slot()).state() == SlotState.IN_USE, offset);
             }
         });
     }

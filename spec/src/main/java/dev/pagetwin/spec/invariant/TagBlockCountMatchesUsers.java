@@ -17,8 +17,9 @@ final class TagBlockCountMatchesUsers implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        ledger.storageUsers()
-                .forEach((block, count) -> reach.expect(count == m.users(block).size(), block));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        accounting
+                .storageUsers()
+                .forEach((block, count) -> checks.expect(count == m.users(block).size(), block));
     }
 }

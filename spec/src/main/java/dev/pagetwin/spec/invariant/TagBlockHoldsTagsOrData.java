@@ -17,10 +17,10 @@ final class TagBlockHoldsTagsOrData implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.pages().forEach((id, page) -> {
             if (page.reserved()) {
-                reach.expect(!m.taggable(id) || m.empty(m.block(id)), id);
+                checks.expect(!m.taggable(id) || m.empty(m.block(id)), id);
             }
         });
     }

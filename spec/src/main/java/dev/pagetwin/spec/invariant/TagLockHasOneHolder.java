@@ -21,10 +21,10 @@ final class TagLockHasOneHolder implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.pages().forEach((page, content) -> {
             if (content.tagState() == TagState.LOCKED) {
-                reach.expect(clearing(m, page) == 1, page);
+                checks.expect(clearing(m, page) == 1, page);
             }
         });
     }

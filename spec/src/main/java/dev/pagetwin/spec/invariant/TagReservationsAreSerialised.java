@@ -13,14 +13,14 @@ final class TagReservationsAreSerialised implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms().forEach((mm, space) -> {
             if (space.call() instanceof Call.Reserving call) {
                 boolean wants = m.pagesOf(call.page()).stream().allMatch(m::taggable)
                         && m.blocks(call.page()).contains(call.next())
                         && !m.hasStorage(call.page());
                 boolean alone = m.mms().count(other -> other.call() instanceof Call.Reserving) == 1;
-                reach.expect(wants && alone, mm);
+                checks.expect(wants && alone, mm);
             }
         });
     }

@@ -12,10 +12,10 @@ final class TagStorageCoversFolio implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.folios().forEach((head, folio) -> {
             if (m.managed() && folio.large()) {
-                reach.expect(
+                checks.expect(
                         m.pagesOf(head).stream()
                                         .map(page -> m.page(page).reserved())
                                         .distinct()

@@ -17,11 +17,11 @@ final class WipeOnForkVmaIsPrivate implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         m.mms()
                 .forEach((id, mm) -> mm.vmas().forEach((va, vma) -> {
                     if (vma.wipeOnFork()) {
-                        reach.expect(!vma.shared(), id, va);
+                        checks.expect(!vma.shared(), id, va);
                     }
                 }));
     }

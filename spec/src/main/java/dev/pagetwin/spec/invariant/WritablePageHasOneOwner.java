@@ -19,15 +19,15 @@ final class WritablePageHasOneOwner implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
+    public void judge(Machine m, Accounting accounting, Checks checks) {
         PteWalker.present(m, (mm, va, entry, stored) -> {
             if (entry.prot().writable() && !m.file().holds(entry.page())) {
-                reach.expect(mappings(m, entry.page()) == 1, mm, va);
+                checks.expect(mappings(m, entry.page()) == 1, mm, va);
             }
         });
         PteWalker.migrating(m, (mm, va, entry, stored) -> {
-            if (entry.writable() && !m.file().holds(m.broughtBack(entry.page()))) {
-                reach.expect(mappings(m, m.broughtBack(entry.page())) == 1, mm, va);
+            if (entry.writable() && !m.file().holds(m.migrationTarget(entry.page()))) {
+                checks.expect(mappings(m, m.migrationTarget(entry.page())) == 1, mm, va);
             }
         });
     }
@@ -36,6 +36,6 @@ final class WritablePageHasOneOwner implements Invariant {
     private static int mappings(Machine m, Pfn page) {
         return m.mappings(page)
                 + m.entries(pte -> pte instanceof Pte.Migration e
-                        && m.broughtBack(e.page()).equals(page));
+                        && m.migrationTarget(e.page()).equals(page));
     }
 }

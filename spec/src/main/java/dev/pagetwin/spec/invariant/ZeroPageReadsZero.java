@@ -17,7 +17,7 @@ final class ZeroPageReadsZero implements Invariant {
     }
 
     @Override
-    public void judge(Machine m, Accounting ledger, Checks reach) {
-        PteWalker.zero(m, (mm, va, entry, stored) -> reach.expect(stored.isZero(), mm, va));
+    public void judge(Machine m, Accounting accounting, Checks checks) {
+        PteWalker.zero(m, (mm, va, entry, stored) -> checks.expect(stored.isZero(), mm, va));
     }
 }

@@ -13,19 +13,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The transitions of a contpte block in one step, counted for coverage. */
 public enum BlockChange {
     /** Installed as contpte in an empty range. */
-    BORN_FOLDED,
+    INSTALLED_CONT,
     /** Folded from individual PTEs into contpte. */
     FOLDED,
     /** Unfolded from contpte into individual PTEs. */
     UNFOLDED,
     /** Modified, and still contpte. */
-    STAYED_FOLDED,
+    STAYED_CONT,
     /** A whole contpte block was cleared. */
-    GONE_WHOLE,
+    CLEARED_WHOLE,
     /** Moved, and contpte at the new address. */
-    MOVED_FOLDED,
+    MOVED_CONT,
     /** Moved to a misaligned address, and so mapped by individual PTEs. */
-    MOVED_APART;
+    MOVED_UNFOLDED;
 
     /** Counts the block transitions in one step's events. */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
@@ -44,12 +44,12 @@ public enum BlockChange {
                 }
             }
         }
-        if (found.containsKey(GONE_WHOLE)) {
-            if (found.containsKey(BORN_FOLDED)) {
-                found.put(MOVED_FOLDED, 1L);
+        if (found.containsKey(CLEARED_WHOLE)) {
+            if (found.containsKey(INSTALLED_CONT)) {
+                found.put(MOVED_CONT, 1L);
             }
             if (apart) {
-                found.put(MOVED_APART, 1L);
+                found.put(MOVED_UNFOLDED, 1L);
             }
         }
         found.forEach((change, n) -> counts.merge(change, n, Long::sum));
@@ -58,9 +58,9 @@ public enum BlockChange {
     private static @Nullable BlockChange of(List<Translation> before, BlockAfterStep left) {
         boolean was = before.stream().anyMatch(Translation::contiguous);
         if (left.contiguous()) {
-            return was ? STAYED_FOLDED : before.isEmpty() ? BORN_FOLDED : FOLDED;
+            return was ? STAYED_CONT : before.isEmpty() ? INSTALLED_CONT : FOLDED;
         }
-        return !was ? null : left.valid().isEmpty() ? GONE_WHOLE : UNFOLDED;
+        return !was ? null : left.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
     }
 
     /** The previous translations of the block's modified PTEs. */

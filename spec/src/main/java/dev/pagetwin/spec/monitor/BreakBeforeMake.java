@@ -23,16 +23,16 @@ public final class BreakBeforeMake implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         List<Tlb> tlbs = Tlb.each(before.bounds());
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written) {
-                boolean bears = true;
+                boolean compatible = true;
                 for (Tlb tlb : tlbs) {
-                    bears &= tlb.write(written);
+                    compatible &= tlb.write(written);
                 }
                 if (written.now() != null) {
-                    reach.expect(bears, written.va());
+                    checks.expect(compatible, written.va());
                 }
             } else if (event instanceof Flushed flushed) {
                 tlbs.forEach(tlb -> tlb.flush(flushed));

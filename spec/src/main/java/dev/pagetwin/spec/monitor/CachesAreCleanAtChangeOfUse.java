@@ -24,13 +24,13 @@ public final class CachesAreCleanAtChangeOfUse implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         Set<HardwareEvent> seen = new HashSet<>();
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.BlockReserved taken) {
-                reach.expect(seen.contains(new HardwareEvent.DataInvalidated(taken.block())), taken.block());
+                checks.expect(seen.contains(new HardwareEvent.DataInvalidated(taken.block())), taken.block());
             } else if (event instanceof HardwareEvent.StorageFreed freed) {
-                reach.expect(seen.contains(new HardwareEvent.TagsInvalidated(freed.page())), freed.page());
+                checks.expect(seen.contains(new HardwareEvent.TagsInvalidated(freed.page())), freed.page());
             }
             seen.add(event);
         }

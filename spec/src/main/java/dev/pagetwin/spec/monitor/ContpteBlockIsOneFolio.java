@@ -17,10 +17,10 @@ public final class ContpteBlockIsOneFolio implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block && block.contiguous()) {
-                reach.expect(block.folios().size() == 1, block.first());
+                checks.expect(block.folios().size() == 1, block.first());
             }
         }
     }

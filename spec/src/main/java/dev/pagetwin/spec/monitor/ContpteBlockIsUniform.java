@@ -22,10 +22,10 @@ public final class ContpteBlockIsUniform implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block && block.contiguous()) {
-                reach.expect(alike(block), block.first());
+                checks.expect(alike(block), block.first());
             }
         }
     }

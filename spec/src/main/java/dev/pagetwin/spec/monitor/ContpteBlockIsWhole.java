@@ -23,10 +23,10 @@ public final class ContpteBlockIsWhole implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block && block.contiguous()) {
-                reach.expect(block.entries().stream().allMatch(one -> one != null && one.contiguous()), block.first());
+                checks.expect(block.entries().stream().allMatch(one -> one != null && one.contiguous()), block.first());
             }
         }
     }

@@ -27,7 +27,7 @@ public final class FlagAfterTags implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         Set<Pfn> written = new HashSet<>();
         before.pages().forEach((page, content) -> {
             if (content.tagState() != TagState.UNTAGGED) {
@@ -40,7 +40,7 @@ public final class FlagAfterTags implements Monitor {
             } else if (event instanceof HardwareEvent.TagsWritten tags) {
                 written.add(tags.page());
             } else if (event instanceof HardwareEvent.FlagSet flag) {
-                reach.expect(written.contains(flag.page()), flag.page());
+                checks.expect(written.contains(flag.page()), flag.page());
             }
         }
     }

@@ -101,7 +101,7 @@ public sealed interface HardwareEvent {
      */
     record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
         /** Whether a TLB may hold both for one address: they differ in permissions only. */
-        boolean bears(Translation other) {
+        boolean compatibleWith(Translation other) {
             return page.equals(other.page) && contiguous == other.contiguous;
         }
     }

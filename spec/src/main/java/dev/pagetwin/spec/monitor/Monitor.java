@@ -36,7 +36,7 @@ public interface Monitor {
      * @param before the state before the step
      * @param events what the step did, in order
      */
-    void judge(Machine before, List<HardwareEvent> events, Checks reach);
+    void judge(Machine before, List<HardwareEvent> events, Checks checks);
 
     /** The name. */
     default String name() {

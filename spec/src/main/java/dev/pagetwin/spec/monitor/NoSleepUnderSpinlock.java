@@ -21,10 +21,10 @@ public final class NoSleepUnderSpinlock implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.MightSleep sleep) {
-                reach.expect(!sleep.atomic());
+                checks.expect(!sleep.atomic());
             }
         }
     }

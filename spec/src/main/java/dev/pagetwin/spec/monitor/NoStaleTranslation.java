@@ -25,7 +25,7 @@ public final class NoStaleTranslation implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         List<Tlb> tlbs = Tlb.each(before.bounds());
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written) {
@@ -36,6 +36,6 @@ public final class NoStaleTranslation implements Monitor {
         }
         Map<Tlb.Place, Boolean> fresh = new LinkedHashMap<>();
         tlbs.forEach(tlb -> tlb.judge((place, one) -> fresh.merge(place, one, Boolean::logicalAnd)));
-        fresh.forEach((place, all) -> reach.expect(all, place.va()));
+        fresh.forEach((place, all) -> checks.expect(all, place.va()));
     }
 }

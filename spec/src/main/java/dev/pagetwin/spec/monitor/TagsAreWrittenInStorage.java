@@ -21,13 +21,13 @@ public final class TagsAreWrittenInStorage implements Monitor {
     }
 
     @Override
-    public void judge(Machine before, List<HardwareEvent> events, Checks reach) {
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.TagsWritten written && before.managed()) {
-                reach.expect(
+                checks.expect(
                         !events.contains(new HardwareEvent.TagsWrittenWithoutStorage(written.page())), written.page());
-            } else if (event instanceof HardwareEvent.TagsWrittenWithoutStorage astray) {
-                reach.expect(false, astray.page());
+            } else if (event instanceof HardwareEvent.TagsWrittenWithoutStorage write) {
+                checks.expect(false, write.page());
             }
         }
     }

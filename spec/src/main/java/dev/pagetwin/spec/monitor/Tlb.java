@@ -53,9 +53,9 @@ final class Tlb {
             return true;
         }
         current.put(place, now);
-        boolean bears = held.stream().allMatch(now::bears);
+        boolean compatible = held.stream().allMatch(now::compatibleWith);
         held.add(now);
-        return bears;
+        return compatible;
     }
 
     /** Drops the translations in the range; a contiguous translation is dropped for its whole block. */

@@ -71,9 +71,9 @@ public final class Age {
     /** A CPU reads a page and hardware sets the access flag. Not tracked for the zero page. Locks: none. */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm} reads {va}, setting the access flag",
+            text = "{mm} reads {va}, setting the access flag",
             weight = 3,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
             call = "a load")
     public record Touch(MmId mm, Va va) implements Op {
         @Override
@@ -92,19 +92,19 @@ public final class Age {
      * ({@code folio_referenced_one}, {@code ptep_clear_flush_young}). Locks: the page table lock.
      */
     @Operation(
-            story = "reclaim ages the folio at {va} of {mm}",
+            text = "reclaim ages the folio at {va} of {mm}",
             weight = 3,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, MLOCKED},
-            impossible = Operation.UNSEEN)
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, MLOCKED},
+            impossible = Operation.INVISIBLE)
     public record Reference(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.takesEntry(m, mm, va);
+            Rejection no = Guards.canUnmapPte(m, mm, va);
             if (no != null) {
                 return no;
             }
             for (Va other : entries(m, mm, m.mm(mm).presentAt(va).page())) {
-                no = no == null ? Guards.takesEntry(m, mm, other) : no;
+                no = no == null ? Guards.canUnmapPte(m, mm, other) : no;
                 no = no == null ? Guards.notLocked(m, mm, other, 1) : no;
             }
             return no;
@@ -125,15 +125,15 @@ public final class Age {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm}: MADV_COLD on the folio at {va}",
+            text = "{mm}: MADV_COLD on the folio at {va}",
             weight = 4,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_ACCESSIBLE, MLOCKED, PMD_MAPPED, NOT_LARGE
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_ACCESSIBLE, MLOCKED, PMD_MAPPED, NOT_LARGE
             },
-            impossible = Operation.UNSEEN)
+            impossible = Operation.INVISIBLE)
     public record Cold(MmId mm, Va va, boolean races) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.privateFaultBegins(m, mm, va);
+            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
             no = no == null ? Guards.notLocked(m, mm, va, 1) : no;
             if (no != null) {
                 return no;

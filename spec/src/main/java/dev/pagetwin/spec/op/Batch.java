@@ -30,13 +30,13 @@ public final class Batch {
 
     /** fork copies the next PTE batch ({@code copy_present_ptes}). Locks: both page table locks. */
     @Operation(
-            story = "fork copies a PTE batch of {mm}",
+            text = "fork copies a PTE batch of {mm}",
             weight = 10,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, NOT_LARGE})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, NOT_LARGE})
     public record Fork(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new dev.pagetwin.spec.op.Fork.Entry(mm, Alloc.OK).guard(m);
+            Rejection no = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK).guard(m);
             return no == null && run(m).size() < 2 ? NOT_LARGE : no;
         }
 
@@ -51,7 +51,7 @@ public final class Batch {
             List<Va> run = run(m);
             Machine out = m;
             for (Va va : run) {
-                out = new dev.pagetwin.spec.op.Fork.Entry(mm, Alloc.OK)
+                out = new dev.pagetwin.spec.op.Fork.CopyPte(mm, Alloc.OK)
                         .step(out)
                         .machine();
             }
@@ -62,9 +62,9 @@ public final class Batch {
 
     /** Zaps the next PTE batch ({@code zap_present_folio_ptes}). Locks: the page table lock. */
     @Operation(
-            story = "a PTE batch of {mm} is zapped",
+            text = "a PTE batch of {mm} is zapped",
             weight = 10,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
     public record Zap(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -86,13 +86,13 @@ public final class Batch {
 
     /** mremap moves the next PTE batch ({@code move_ptes}). Locks: both page table locks. */
     @Operation(
-            story = "mremap moves a PTE batch of {mm}",
+            text = "mremap moves a PTE batch of {mm}",
             weight = 10,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_LARGE})
     public record Move(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Mremap.Entry(mm, Alloc.OK).guard(m);
+            Rejection no = new Mremap.MovePte(mm, Alloc.OK).guard(m);
             return no == null && run(m).size() < 2 ? NOT_LARGE : no;
         }
 
@@ -103,7 +103,7 @@ public final class Batch {
 
         @Override
         public Outcome step(Machine m) {
-            return PteBatch.each(m, mm, run(m), new Mremap.Entry(mm, Alloc.OK));
+            return PteBatch.each(m, mm, run(m), new Mremap.MovePte(mm, Alloc.OK));
         }
     }
 
@@ -112,26 +112,26 @@ public final class Batch {
      * initialised. Locks: the page table lock.
      */
     @Operation(
-            story = "mprotect changes a PTE batch of {mm}",
+            text = "mprotect changes a PTE batch of {mm}",
             weight = 10,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED, NOT_LARGE})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED, NOT_LARGE})
     public record Protect(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = new Mprotect.Entry(mm).guard(m);
+            Rejection no = new Mprotect.ChangePte(mm).guard(m);
             return no == null && run(m).size() < 2 ? NOT_LARGE : no;
         }
 
         private List<Va> run(Machine m) {
             Protecting call = m.call(mm, Protecting.class);
             Pte.Present target = Mprotect.target(m, mm, call.next());
-            Predicate<Pfn> ready = page -> target == null || !TagStorageUse.firstTags(m, target.withPage(page));
+            Predicate<Pfn> ready = page -> target == null || !TagStorageUse.initTags(m, target.withPage(page));
             return PteBatch.alike(m, mm, call.next(), call.last(), true, ready);
         }
 
         @Override
         public Outcome step(Machine m) {
-            return PteBatch.each(m, mm, run(m), new Mprotect.Entry(mm));
+            return PteBatch.each(m, mm, run(m), new Mprotect.ChangePte(mm));
         }
     }
 
@@ -142,14 +142,14 @@ public final class Batch {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm}: MADV_FREE on the folio at {va}",
+            text = "{mm}: MADV_FREE on the folio at {va}",
             weight = 4,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, NOT_LARGE},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, NOT_LARGE},
             call = "madvise(MADV_FREE)")
     public record Free(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.privateFaultBegins(m, mm, va);
+            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
             no = no == null ? Guards.notLocked(m, mm, va, 1) : no;
             return no == null && PteBatch.whole(m, mm, va, false).isEmpty() ? NOT_LARGE : no;
         }
@@ -160,7 +160,7 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = passes(m, page) ? marked(m, run, page) : m;
             for (Va one : run) {
-                out = out.withGhost(mm, one, Content::letGo);
+                out = out.withGhost(mm, one, Content::lazilyFreed);
             }
             return Outcome.ok(out);
         }
@@ -168,7 +168,7 @@ public final class Batch {
         private static boolean passes(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean held = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
-            boolean once = Folios.mappings(m, page) + m.spared(page) == folio.pages();
+            boolean once = Folios.mappings(m, page) + m.mappingsWithoutRef(page) == folio.pages();
             return once && !held && !(folio.dirty() && folio.locked());
         }
 
@@ -188,10 +188,10 @@ public final class Batch {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "reclaim discards the folio at {va} of {mm}",
+            text = "reclaim discards the folio at {va} of {mm}",
             weight = 4,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, NOT_LARGE},
-            provoked = "madvise(MADV_PAGEOUT)")
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, NOT_LARGE},
+            trigger = "madvise(MADV_PAGEOUT)")
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -30,9 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param busy whether another task holds a transient reference
  */
 @Operation(
-        story = "khugepaged collapses {va} of {mm} into {page}",
+        text = "khugepaged collapses {va} of {mm} into {page}",
         weight = 24,
-        refuses = {
+        rejects = {
             NO_SUCH_MM,
             MMAP_LOCKED,
             OUT_OF_RANGE,
@@ -48,7 +48,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
             PAGE_IN_USE,
             HOLDS_TAGS
         },
-        provoked = "madvise(MADV_COLLAPSE)",
+        trigger = "madvise(MADV_COLLAPSE)",
         then = {Collapse.Copy.class, Collapse.Install.class})
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
     @Override
@@ -138,9 +138,9 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
      * mapped.
      */
     @Operation(
-            story = "khugepaged copies the pages",
+            text = "khugepaged copies the pages",
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, COPIED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, COPIED})
     public record Copy(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -155,7 +155,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
         public Outcome step(Machine m) {
             Collapsing call = m.call(mm, Collapsing.class);
             Page zeroed = m.bounds().profile().scrub()
-                    ? m.blank().withTags(m.nothingStored().tags())
+                    ? m.blank().withTags(m.zeroContent().tags())
                     : m.blank();
             Machine out = m.withCall(mm, new Collapsing(call.va(), call.order(), call.to(), true));
             for (int i = 0; i < 1 << call.order(); i++) {
@@ -169,9 +169,9 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
 
     /** Maps the large folio, unlocks the old pages and frees those without references. */
     @Operation(
-            story = "the new folio is mapped",
+            text = "the new folio is mapped",
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_COPIED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_COPIED})
     public record Install(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -205,11 +205,11 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
 
     /** khugepaged aborts the collapse and restores the range. */
     @Operation(
-            story = "the collapse is aborted",
+            text = "the collapse is aborted",
             weight = 2,
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL},
-            impossible = Operation.BETWEEN)
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL},
+            impossible = Operation.NEEDS_RACE)
     public record Abort(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -23,7 +23,7 @@ public final class Cow {
     private Cow() {}
 
     private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.faultBegins(m, mm, va);
+        Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -78,9 +78,9 @@ public final class Cow {
      * {@code mmap_lock} (read); page table lock; for a page that is not exclusive also the folio lock.
      */
     @Operation(
-            story = "{mm} reuses its page at {va}",
+            text = "{mm} reuses its page at {va}",
             weight = 6,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -90,7 +90,7 @@ public final class Cow {
                 NOT_ACCESSIBLE,
                 SHARED
             },
-            provoked = "a write that changes nothing")
+            trigger = "a write that changes nothing")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -119,8 +119,8 @@ public final class Cow {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "{mm}'s page at {va} is copied to {page}",
-            refuses = {
+            text = "{mm}'s page at {va} is copied to {page}",
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -133,7 +133,7 @@ public final class Cow {
                 PAGE_IN_USE,
                 HOLDS_TAGS
             },
-            provoked = "a write that changes nothing",
+            trigger = "a write that changes nothing",
             then = Cow.Map.class)
     public record Copy(MmId mm, Va va, @Nullable Pfn page, boolean busy) implements Op {
         @Override
@@ -158,9 +158,9 @@ public final class Cow {
      * {@code mmap_lock} (read); page table lock.
      */
     @Operation(
-            story = "{mm} maps the copy",
+            text = "{mm} maps the copy",
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL})
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "the device stores to the page pinned at {va} of {mm}",
+        text = "the device stores to the page pinned at {va} of {mm}",
         weight = 3,
-        refuses = {NO_SUCH_MM, NOT_PINNED, NOT_PERMITTED},
+        rejects = {NO_SUCH_MM, NOT_PINNED, NOT_PERMITTED},
         call = "a read into the fixed buffer")
 public record Dma(MmId mm, Va va, int data) implements Op {
     @Override

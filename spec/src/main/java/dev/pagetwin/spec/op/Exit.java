@@ -16,16 +16,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} exits",
+        text = "{mm} exits",
         weight = 1,
         ends = Ends.MEMORY,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, LAST_MM},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, LAST_MM},
         call = "exit",
         then = {Zap.class, Batch.Zap.class})
 public record Exit(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.callBegins(m, mm);
+        Rejection no = Guards.canBeginCall(m, mm);
         if (no != null) {
             return no;
         }

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param page the frame to use, or null if none can be allocated
  */
 @Operation(
-        story = "{mm} faults in {page} at {va}",
-        refuses = {
+        text = "{mm} faults in {page} at {va}",
+        rejects = {
             NO_SUCH_MM,
             MMAP_LOCKED,
             NOT_MAPPED,
@@ -36,11 +36,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
             PAGE_IN_USE,
             HOLDS_TAGS
         },
-        provoked = "the first access; a write if allowed, as a read maps the zero page")
+        trigger = "the first access; a write if allowed, as a read maps the zero page")
 public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.privateFaultBegins(m, mm, va);
+        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -67,13 +67,13 @@ public record Fault(MmId mm, Va va, boolean write, @Nullable Pfn page) implement
         Vma vma = m.mm(mm).vmas().at(va);
         Machine out = TagStorageUse.allocated(m, page, Folio.NEW, vma.mte());
         Pte.Present entry = new Pte.Present(page, write ? Prot.RW : Prot.RO, vma.mte(), write);
-        return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.closed(out, entry));
+        return zeroed(out, page, vma.mte()).withPte(mm, va, TagStorageUse.withStorageCheck(out, entry));
     }
 
     /** Zeroes a new exclusive page, and its tags if it needs tags and has tag storage. */
     static Machine zeroed(Machine m, Pfn page, boolean mte) {
         boolean zeroTags = (mte || m.bounds().profile().scrub()) && m.hasStorage(page);
-        Page zeroed = zeroTags ? m.blank().withTags(m.nothingStored().tags()) : m.blank();
+        Page zeroed = zeroTags ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
         return m.withPage(page, zeroed.withExclusive(true));
     }
 }

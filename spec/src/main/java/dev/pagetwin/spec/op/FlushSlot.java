@@ -15,15 +15,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * tags are invalidated first. Locks: swap device lock.
  */
 @Operation(
-        story = "{slot} is free",
+        text = "{slot} is free",
         weight = 3,
         ends = Ends.WORK,
-        refuses = SLOT_NOT_RETURNING,
-        provoked = "other memory swapped out and freed until the cache is full")
+        rejects = NOT_IN_SLOT_CACHE,
+        trigger = "other memory swapped out and freed until the cache is full")
 public record FlushSlot(SlotId slot) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return m.slot(slot).state() == SlotState.RETURNING ? null : SLOT_NOT_RETURNING;
+        return m.slot(slot).state() == SlotState.IN_SLOT_CACHE ? null : NOT_IN_SLOT_CACHE;
     }
 
     @Override

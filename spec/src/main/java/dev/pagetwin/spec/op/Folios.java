@@ -22,7 +22,7 @@ final class Folios {
 
     /** The folio's mappings, counting a PMD mapping once ({@code folio_mapcount}). */
     static int mappings(Machine m, Pfn page) {
-        return sum(m, page, m::mappings) - m.spared(page);
+        return sum(m, page, m::mappings) - m.mappingsWithoutRef(page);
     }
 
     /** How many pins the folio's pages have. */
@@ -87,7 +87,7 @@ final class Folios {
             }
         }
         for (int i = 0; i < 1 << order; i++) {
-            if (m.withheld(page.plus(i))) {
+            if (m.unavailableForData(page.plus(i))) {
                 return Rejection.HOLDS_TAGS;
             }
         }
@@ -111,7 +111,7 @@ final class Folios {
     }
 
     /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
-    static boolean roomBefore(Machine m, SlotId slot, int order) {
+    static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
         for (SlotId before : m.bounds().slotIds().subList(0, slot.index())) {
             boolean other = !m.bounds().swapDeviceOf(before).equals(m.bounds().swapDeviceOf(slot));
             if (other && m.deviceStateOf(before) == SwapDeviceState.ON && allocates(m, before, order) == null) {
@@ -149,21 +149,21 @@ final class Folios {
 
     /** Removes the folio from the swap cache and frees it; its slots now hold the data. */
     static Machine removed(Machine m, Pfn page) {
-        return owed(m.withFree(page), m, page);
+        return withExpectedInSlots(m.withFree(page), m, page);
     }
 
     /** Like {@link #removed}, but the folio survives while it has references. */
-    static Machine leftToSlots(Machine m, Pfn page) {
-        return Release.put(owed(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
+    static Machine removedUnlessReferenced(Machine m, Pfn page) {
+        return Release.put(withExpectedInSlots(m.withFolio(page, m.folio(page).withSlot(null)), m, page), page);
     }
 
-    private static Machine owed(Machine without, Machine m, Pfn page) {
+    private static Machine withExpectedInSlots(Machine without, Machine m, Pfn page) {
         Machine out = without;
         List<Pfn> pages = m.pagesOf(page);
         for (Pfn one : pages) {
             SlotId slot = slot(m, one);
-            Page due = m.slot(slot).due().withData(m.page(one).data());
-            out = out.withSlot(slot, m.slot(slot).withDue(due));
+            Page expected = m.slot(slot).expected().withData(m.page(one).data());
+            out = out.withSlot(slot, m.slot(slot).withExpected(expected));
         }
         return Release.putSwapFolio(out, slot(m, pages.get(0)), pages.size());
     }
@@ -175,8 +175,8 @@ final class Folios {
 
     /** Saves the page's tags to the slot, if the profile saves at this site. */
     static Machine saved(Machine m, SaveAt site, Pfn page, SlotId slot) {
-        Page due = m.slot(slot).due().withTags(m.page(page).tags());
-        return savesAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withDue(due)) : m;
+        Page expected = m.slot(slot).expected().withTags(m.page(page).tags());
+        return savesAt(m, site, page) ? m.withSlot(slot, m.slot(slot).withExpected(expected)) : m;
     }
 
     /** Whether writeback saves tags of the folio. */

@@ -21,7 +21,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * fork copies the inheritable VMAs without {@code VM_LOCKED} ({@code dup_mmap}); {@code fork.entry} then copies the
+ * fork copies the inheritable VMAs without {@code VM_LOCKED} ({@code dup_mmap}); {@code fork.copy-pte} then copies the
  * PTEs one by one. Locks: {@code mmap_lock} of both (write), until the last PTE.
  *
  * @param mm the parent
@@ -29,15 +29,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} forks {child}",
+        text = "{mm} forks {child}",
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, MM_EXISTS},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, MM_EXISTS},
         call = "fork",
-        then = {Fork.Entry.class, Batch.Fork.class, ForkCopy.class})
+        then = {Fork.CopyPte.class, Batch.Fork.class, ForkCopy.class})
 public record Fork(MmId mm, MmId child) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.callBegins(m, mm);
+        Rejection no = Guards.canBeginCall(m, mm);
         if (no != null) {
             return no;
         }
@@ -48,14 +48,14 @@ public record Fork(MmId mm, MmId child) implements Op {
     public Outcome step(Machine m) {
         Mm parent = m.mm(mm);
         List<Va> vas = m.bounds().vaIds();
-        Mm born = Mm.empty(vas).withVmas(IdMap.of(vas, va -> {
+        Mm childMm = Mm.empty(vas).withVmas(IdMap.of(vas, va -> {
             Vma vma = parent.vmas().get(va);
             return vma == null ? null : vma.inChild();
         }));
         for (Va va : parent.ghost().keys()) {
-            born = born.vmas().has(va) ? born.withGhost(born.ghost().with(va, m.nothingStored())) : born;
+            childMm = childMm.vmas().has(va) ? childMm.withGhost(childMm.ghost().with(va, m.zeroContent())) : childMm;
         }
-        return Outcome.ok(proceed(m.withMm(child, born), mm, child, 0));
+        return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, 0));
     }
 
     /** The PTE of parent and child after fork: read-only and not exclusive. */
@@ -70,7 +70,7 @@ public record Fork(MmId mm, MmId child) implements Op {
     }
 
     /** Fails with ENOMEM and tears down the child. */
-    static Outcome giveUp(Machine m, MmId mm) {
+    static Outcome abort(Machine m, MmId mm) {
         MmId child = m.call(mm, Forking.class).child();
         Machine over = m.withCall(mm, null);
         return Outcome.failed(Errno.ENOMEM, Zap.begin(over, child, Va.of(0), Guards.last(m.bounds()), ZapReason.EXIT));
@@ -105,10 +105,10 @@ public record Fork(MmId mm, MmId child) implements Op {
      * @param dup whether {@code swap_duplicate} succeeds
      */
     @Operation(
-            story = "fork copies a PTE of {mm}",
+            text = "fork copies a PTE of {mm}",
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, CANNOT_FAIL})
-    public record Entry(MmId mm, Alloc dup) implements Op {
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, PINNED, CANNOT_FAIL})
+    public record CopyPte(MmId mm, Alloc dup) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             if (!m.alive(mm)) {
@@ -129,7 +129,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         public Outcome step(Machine m) {
             Forking call = m.call(mm, Forking.class);
             if (dup == Alloc.FAILS) {
-                return giveUp(m, mm);
+                return abort(m, mm);
             }
             Va va = call.next();
             Pte pte = m.mm(mm).ptes().get(va);

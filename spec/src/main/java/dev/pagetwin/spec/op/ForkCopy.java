@@ -25,9 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param page the frame to copy to, or null if none can be allocated
  */
 @Operation(
-        story = "the pinned page of {mm} is copied to {page} for the child",
+        text = "the pinned page of {mm} is copied to {page} for the child",
         ends = Ends.WORK,
-        refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PINNED, PMD_MAPPED, NOT_TAGGABLE, PAGE_IN_USE, HOLDS_TAGS})
+        rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PINNED, PMD_MAPPED, NOT_TAGGABLE, PAGE_IN_USE, HOLDS_TAGS})
 public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -50,7 +50,7 @@ public record ForkCopy(MmId mm, @Nullable Pfn page) implements Op {
     @Override
     public Outcome step(Machine m) {
         if (page == null) {
-            return Fork.giveUp(m, mm);
+            return Fork.abort(m, mm);
         }
         Forking call = m.call(mm, Forking.class);
         Va va = call.next();

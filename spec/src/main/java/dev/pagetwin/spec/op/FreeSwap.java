@@ -13,15 +13,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * lock.
  */
 @Operation(
-        story = "{page} leaves the swap cache",
+        text = "{page} leaves the swap cache",
         weight = 2,
         ends = Ends.WORK,
-        refuses = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK, SLOT_HAS_USERS},
-        provoked = "left to the kernel, then checked")
+        rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK, SLOT_HAS_USERS},
+        trigger = "left to the kernel, then checked")
 public record FreeSwap(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.cachedAndQuiet(m, page);
+        Rejection no = Guards.cachedAndIdle(m, page);
         if (no != null) {
             return no;
         }

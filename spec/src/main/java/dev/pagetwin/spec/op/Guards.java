@@ -19,7 +19,7 @@ final class Guards {
     private Guards() {}
 
     /** A system call or fault begins: the address space exists and has nothing in progress. */
-    static @Nullable Rejection callBegins(Machine m, MmId mm) {
+    static @Nullable Rejection canBeginCall(Machine m, MmId mm) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -27,8 +27,8 @@ final class Guards {
     }
 
     /** A system call on a range begins, and every page of the range has a VMA. */
-    static @Nullable Rejection rangeCallBegins(Machine m, MmId mm, Va va, int len) {
-        Rejection no = callBegins(m, mm);
+    static @Nullable Rejection canBeginRangeCall(Machine m, MmId mm, Va va, int len) {
+        Rejection no = canBeginCall(m, mm);
         if (no != null) {
             return no;
         }
@@ -45,8 +45,8 @@ final class Guards {
     }
 
     /** A system call that makes a VMA begins, and no page of the range has one. */
-    static @Nullable Rejection mmapBegins(Machine m, MmId mm, Va va, int len) {
-        Rejection no = callBegins(m, mm);
+    static @Nullable Rejection canBeginMmap(Machine m, MmId mm, Va va, int len) {
+        Rejection no = canBeginCall(m, mm);
         if (no != null) {
             return no;
         }
@@ -62,13 +62,13 @@ final class Guards {
     }
 
     /** A fault begins on a page that has a VMA. */
-    static @Nullable Rejection faultBegins(Machine m, MmId mm, Va va) {
-        return rangeCallBegins(m, mm, va, 1);
+    static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
+        return canBeginRangeCall(m, mm, va, 1);
     }
 
     /** A fault or advice begins on a page of a private VMA. */
-    static @Nullable Rejection privateFaultBegins(Machine m, MmId mm, Va va) {
-        Rejection no = faultBegins(m, mm, va);
+    static @Nullable Rejection canBeginPrivateFault(Machine m, MmId mm, Va va) {
+        Rejection no = canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -81,23 +81,23 @@ final class Guards {
     }
 
     /** A slot can be allocated, and this one is free; null is a search that finds none. */
-    static @Nullable Rejection takesSlot(Machine m, @Nullable SlotId slot) {
-        return takesSlots(m, slot, 0);
+    static @Nullable Rejection canAllocSlot(Machine m, @Nullable SlotId slot) {
+        return canAllocSlots(m, slot, 0);
     }
 
     /** The same for each page of a folio of this order, from the slot on. */
-    static @Nullable Rejection takesSlots(Machine m, @Nullable SlotId slot, int order) {
+    static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
         boolean on = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
         Rejection no = on ? Folios.allocates(m, slot, order) : Rejection.SWAP_NOT_ON;
-        return no == null && slot != null && Folios.roomBefore(m, slot, order)
+        return no == null && slot != null && Folios.higherPriorityHasRoom(m, slot, order)
                 ? Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM
                 : no;
     }
 
     /** The page is in the swap cache, unlocked and not under writeback. */
-    static @Nullable Rejection cachedAndQuiet(Machine m, Pfn page) {
+    static @Nullable Rejection cachedAndIdle(Machine m, Pfn page) {
         if (m.free(page)) {
             return Rejection.PAGE_FREE;
         }
@@ -136,13 +136,13 @@ final class Guards {
     }
 
     /** A present PTE, not a PMD mapping, can be unmapped; the caller holds the folio lock. */
-    static @Nullable Rejection takesEntry(Machine m, MmId mm, Va va) {
-        Rejection no = takesAnyEntry(m, mm, va);
+    static @Nullable Rejection canUnmapPte(Machine m, MmId mm, Va va) {
+        Rejection no = canUnmapPteOrPmd(m, mm, va);
         return no == null && m.mm(mm).leafOf(va) != null ? Rejection.PMD_MAPPED : no;
     }
 
-    /** Like {@link #takesEntry}, but also accepts a PMD mapping. */
-    static @Nullable Rejection takesAnyEntry(Machine m, MmId mm, Va va) {
+    /** Like {@link #canUnmapPte}, but also accepts a PMD mapping. */
+    static @Nullable Rejection canUnmapPteOrPmd(Machine m, MmId mm, Va va) {
         if (!m.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
@@ -153,7 +153,7 @@ final class Guards {
     }
 
     /** The slot's swap cache page exists, is unlocked and is not under writeback. */
-    static @Nullable Rejection takesCached(Machine m, @Nullable Pfn page) {
+    static @Nullable Rejection canLockCachedPage(Machine m, @Nullable Pfn page) {
         if (page == null) {
             return Rejection.NOT_CACHED;
         }

@@ -26,7 +26,7 @@ public final class Ksm {
 
     /** ksmd finds a present order-0 page at the address. */
     private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.privateFaultBegins(m, mm, va);
+        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -50,9 +50,9 @@ public final class Ksm {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "KSM write-protects {va} of {mm}",
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PRESENT, LARGE, FOLIO_LOCKED},
-            provoked = "KSM, which merges in the same scan")
+            text = "KSM write-protects {va} of {mm}",
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PRESENT, LARGE, FOLIO_LOCKED},
+            trigger = "KSM, which merges in the same scan")
     public record Protect(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -72,10 +72,10 @@ public final class Ksm {
             if (busy || m.references(page) > m.mappings(page) + (folio.cached() ? 1 : 0)) {
                 return Outcome.failed(Errno.EBUSY, m);
             }
-            Pte.Present closed = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
+            Pte.Present readOnly = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
             return Outcome.ok(m.withFolio(page, folio.withDirty(true).merged())
                     .withExclusive(page, false)
-                    .withPte(mm, va, closed));
+                    .withPte(mm, va, readOnly));
         }
     }
 
@@ -86,9 +86,9 @@ public final class Ksm {
      * @param page the page to map instead
      */
     @Operation(
-            story = "{va} of {mm} is merged into {page}",
+            text = "{va} of {mm} is merged into {page}",
             weight = 24,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -101,7 +101,7 @@ public final class Ksm {
                 WRITABLE,
                 DIFFERENT
             },
-            provoked = "KSM, two full scans")
+            trigger = "KSM, two full scans")
     public record Merge(MmId mm, Va va, Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -151,9 +151,9 @@ public final class Ksm {
      * (read); folio lock; page table lock.
      */
     @Operation(
-            story = "{va} of {mm} is merged into the zero page",
+            text = "{va} of {mm} is merged into the zero page",
             weight = 2,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,

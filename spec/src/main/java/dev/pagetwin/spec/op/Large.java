@@ -29,7 +29,7 @@ public final class Large {
 
     /** Requires a naturally aligned range within one private VMA. */
     static @Nullable Rejection range(Machine m, MmId mm, Va va, int order) {
-        Rejection no = Guards.rangeCallBegins(m, mm, va, 1 << order);
+        Rejection no = Guards.canBeginRangeCall(m, mm, va, 1 << order);
         if (no != null) {
             return no;
         }
@@ -56,9 +56,9 @@ public final class Large {
      * @param page the first frame to use, or null if no such folio can be allocated
      */
     @Operation(
-            story = "{mm} faults in large folio {page} at {va}",
+            text = "{mm} faults in large folio {page} at {va}",
             weight = 12,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 OUT_OF_RANGE,
@@ -72,7 +72,7 @@ public final class Large {
                 PAGE_IN_USE,
                 HOLDS_TAGS
             },
-            provoked = "the first access, with folios of that size enabled")
+            trigger = "the first access, with folios of that size enabled")
     public record Fault(MmId mm, Va va, int order, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -101,7 +101,7 @@ public final class Large {
             for (int i = 0; i < 1 << order; i++) {
                 Pte.Present entry = new Pte.Present(page.plus(i), Prot.RW, vma.mte(), true);
                 out = dev.pagetwin.spec.op.Fault.zeroed(out, page.plus(i), vma.mte())
-                        .withPte(mm, va.plus(i), TagStorageUse.closed(out, entry));
+                        .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
             }
             return Outcome.ok(out);
         }
@@ -115,9 +115,9 @@ public final class Large {
      * @param at the page within the folio, from 0, whose tag buffer allocation fails
      */
     @Operation(
-            story = "saving tags fails partway through folio {page}",
+            text = "saving tags fails partway through folio {page}",
             weight = 4,
-            refuses = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL},
+            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL},
             impossible = "the kernels have no fault injection")
     public record WritebackFails(Pfn page, int at) implements Op {
         @Override
@@ -138,7 +138,7 @@ public final class Large {
                 SlotId id = Folios.slot(m, before);
                 Slot slot = m.slot(id);
                 out = out.withSlot(
-                        id, slot.withDue(m.blank().withData(slot.due().data())));
+                        id, slot.withExpected(m.blank().withData(slot.expected().data())));
             }
             return Outcome.failed(Errno.ENOMEM, out);
         }

@@ -31,9 +31,9 @@ public final class LargeSwapIn {
      * @param bypass whether the swap cache is skipped, which claims the slots
      */
     @Operation(
-            story = "large folio {page} is read for {mm}",
+            text = "large folio {page} is read for {mm}",
             weight = 12,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 NO_SUCH_CALL,
                 CACHED,
@@ -61,7 +61,7 @@ public final class LargeSwapIn {
                 no = SwapIn.unreadable(m, first.plus(i));
             }
             for (int i = 0; no == null && bypass && i < 1 << order; i++) {
-                no = SwapIn.readsPast(m, first.plus(i)) ? null : NO_BYPASS;
+                no = SwapIn.bypassesSwapCache(m, first.plus(i)) ? null : NO_BYPASS;
             }
             return no == null
                     ? Folios.allocates(
@@ -109,10 +109,10 @@ public final class LargeSwapIn {
      * {@code mmap_lock} (read); folio lock; page table lock.
      */
     @Operation(
-            story = "{mm} maps the swapped-in folio",
+            text = "{mm} maps the swapped-in folio",
             weight = 12,
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, NOT_LARGE, TAGS_LOCKED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, NOT_LARGE, TAGS_LOCKED})
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -151,7 +151,7 @@ public final class LargeSwapIn {
                     entry != null && entry.slot().equals(call.slot()) && Objects.equals(call.slot(), m.slotOf(page));
             return inUse || !ours
                     ? new SwapIn.Map(mm).step(m)
-                    : Outcome.failed(Errno.EAGAIN, Folios.leftToSlots(m.withCall(mm, null), page));
+                    : Outcome.failed(Errno.EAGAIN, Folios.removedUnlessReferenced(m.withCall(mm, null), page));
         }
 
         /** Whether the swap entries still match the folio: consecutive slots, all or none exclusive. */
@@ -164,10 +164,10 @@ public final class LargeSwapIn {
                     && m.pagesOf(call.held()).stream().allMatch(one -> {
                         int distance = one.index() - call.held().index();
                         int va = call.va().index() + distance;
-                        Pte.Swap due = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
+                        Pte.Swap expected = new Pte.Swap(call.slot().plus(distance), entry.exclusive());
                         return va >= 0
                                 && va < m.bounds().vas()
-                                && Objects.equals(due, m.mm(mm).swap(Va.of(va)))
+                                && Objects.equals(expected, m.mm(mm).swap(Va.of(va)))
                                 && Objects.equals(vma, m.mm(mm).vmas().get(Va.of(va)));
                     });
         }

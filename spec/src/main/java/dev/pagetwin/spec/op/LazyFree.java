@@ -24,7 +24,7 @@ public final class LazyFree {
 
     /** Preconditions for discarding a PTE of a lazyfree folio. */
     static @Nullable Rejection discards(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.takesAnyEntry(m, mm, va);
+        Rejection no = Guards.canUnmapPteOrPmd(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -45,14 +45,14 @@ public final class LazyFree {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm}: MADV_FREE on {va}",
+            text = "{mm}: MADV_FREE on {va}",
             weight = 2,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, PMD_MAPPED},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, MLOCKED, PMD_MAPPED},
             call = "madvise(MADV_FREE)")
     public record Mark(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.privateFaultBegins(m, mm, va);
+            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
             if (no == null) {
                 no = Guards.notLocked(m, mm, va, 1);
             }
@@ -71,14 +71,14 @@ public final class LazyFree {
             if (!(pte instanceof Pte.Present entry)) {
                 return Outcome.ok(m);
             }
-            return Outcome.ok((passes(m, entry.page()) ? marked(m, entry) : m).withGhost(mm, va, Content::letGo));
+            return Outcome.ok((passes(m, entry.page()) ? marked(m, entry) : m).withGhost(mm, va, Content::lazilyFreed));
         }
 
         private static boolean passes(Machine m, Pfn page) {
             Folio folio = m.folio(page);
-            boolean asks = folio.cached() || folio.dirty();
+            boolean needsLock = folio.cached() || folio.dirty();
             boolean stays = folio.cached() && !Release.canFreeSwap(m, page);
-            return !folio.large() && !folio.ksm() && m.mappings(page) == 1 && !stays && !(asks && folio.locked());
+            return !folio.large() && !folio.ksm() && m.mappings(page) == 1 && !stays && !(needsLock && folio.locked());
         }
 
         private Machine marked(Machine m, Pte.Present entry) {
@@ -96,10 +96,10 @@ public final class LazyFree {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "reclaim discards {va} of {mm}",
+            text = "reclaim discards {va} of {mm}",
             weight = 4,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, LARGE},
-            provoked = "madvise(MADV_PAGEOUT)")
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, FOLIO_LOCKED, NOT_LAZY_FREE, MLOCKED, LARGE},
+            trigger = "madvise(MADV_PAGEOUT)")
     public record Discard(MmId mm, Va va, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

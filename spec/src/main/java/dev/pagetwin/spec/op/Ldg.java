@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.OBSERVATION,
-        story = "{mm} reads the tag of {va}",
+        text = "{mm} reads the tag of {va}",
         weight = 3,
-        refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
+        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
         call = "ldg")
 public record Ldg(MmId mm, Va va, int granule) implements Op {
     @Override
@@ -30,7 +30,7 @@ public record Ldg(MmId mm, Va va, int granule) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.value(m.behind(mm, va).tags().get(granule), m);
+        return Outcome.value(m.mappedContent(mm, va).tags().get(granule), m);
     }
 
     /** Tag accesses through an untagged PTE mean nothing, so no program is assumed to make them. */

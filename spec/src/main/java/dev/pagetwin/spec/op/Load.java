@@ -12,9 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** A load instruction, with a pointer whose tag matches; returns the data. Locks: none. */
 @Operation(
         by = Actor.OBSERVATION,
-        story = "{mm} reads {va}",
+        text = "{mm} reads {va}",
         weight = 2,
-        refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
+        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
         call = "a load")
 public record Load(MmId mm, Va va) implements Op {
     @Override
@@ -24,6 +24,6 @@ public record Load(MmId mm, Va va) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        return Outcome.value(m.behind(mm, va).data(), m);
+        return Outcome.value(m.mappedContent(mm, va).data(), m);
     }
 }

@@ -20,15 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm}: madvise {advice} on {va}",
+        text = "{mm}: madvise {advice} on {va}",
         weight = 2,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, MLOCKED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, MLOCKED},
         call = "madvise(MADV_DONTNEED)",
         then = {Zap.class, Batch.Zap.class})
 public record Madvise(MmId mm, Va va, int len, Advice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.rangeCallBegins(m, mm, va, len);
+        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
         return no == null ? Guards.notLocked(m, mm, va, len) : no;
     }
 

@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm}: madvise {advice} on {va}",
+        text = "{mm}: madvise {advice} on {va}",
         weight = 2,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, FILE_BACKED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, FILE_BACKED},
         impossible = "the guest agent does not implement it")
 public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.rangeCallBegins(m, mm, va, len);
+        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
         for (int i = 0; i < len && no == null && advice == ForkAdvice.WIPEONFORK; i++) {
             no = m.mm(mm).vmas().at(va.plus(i)).shared() ? FILE_BACKED : null;
         }

@@ -29,7 +29,7 @@ final class Mapping {
         Page page = m.page(entry.page());
         boolean clear = entry.exposesTags() && !page.tagged();
         Machine out =
-                clear ? m.withPage(entry.page(), page.withTags(m.nothingStored().tags())) : m;
+                clear ? m.withPage(entry.page(), page.withTags(m.zeroContent().tags())) : m;
         return Age.beside(out.withPte(mm, va, entry), mm, va);
     }
 
@@ -42,12 +42,12 @@ final class Mapping {
      * Replaces a present PTE with a swap or migration entry, which takes over the exclusive bit. The dirty bit moves to
      * the folio.
      */
-    static Machine replace(Machine m, MmId mm, Va va, Pte away) {
+    static Machine replace(Machine m, MmId mm, Va va, Pte nonPresent) {
         Pte.Present entry = m.mm(mm).presentAt(va);
         Folio folio = m.folio(entry.page());
         return m.withFolio(entry.page(), folio.withDirty(folio.dirty() || entry.dirty()))
                 .withExclusive(entry.page(), false)
-                .withPte(mm, va, away);
+                .withPte(mm, va, nonPresent);
     }
 
     /** Whether the page must stay exclusive because it is pinned ({@code page_maybe_dma_pinned}). */
@@ -62,7 +62,7 @@ final class Mapping {
 
     /** The PTE that replaces a migration entry; a private one is writable only if it was before. */
     static Pte.Present remapped(Vma vma, Pfn page, Pte.Migration entry) {
-        return new Pte.Present(page, vma.entryProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
+        return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
     }
 
     /** Rejects if {@code set_pte_at} would wait for another task to initialise the page's tags. */
@@ -97,9 +97,9 @@ final class Mapping {
 
     /** {@code arch_swap_restore}: gives an untagged page the slot's saved tags. */
     static Machine restore(Machine m, Pfn page, SlotId id) {
-        Page due = m.slot(id).due();
-        boolean back = due.tagged() && !m.page(page).tagged();
-        return back ? m.withPage(page, m.page(page).withTags(due.tags())) : m;
+        Page expected = m.slot(id).expected();
+        boolean back = expected.tagged() && !m.page(page).tagged();
+        return back ? m.withPage(page, m.page(page).withTags(expected.tags())) : m;
     }
 
     /** Preconditions for removing a migration entry, at PTE or PMD level. */
@@ -111,7 +111,7 @@ final class Mapping {
         if (!m.mm(mm).vmas().has(va)) {
             return Rejection.NOT_MAPPED;
         }
-        if (m.folio(entry.page()).undecided()) {
+        if (m.folio(entry.page()).copyUncommitted()) {
             return Rejection.NOT_MOVED;
         }
         return waitsForTags(m, remapped(m, mm, va, entry));
@@ -119,6 +119,6 @@ final class Mapping {
 
     /** The PTE that a migration entry becomes. */
     static Pte.Present remapped(Machine m, MmId mm, Va va, Pte.Migration entry) {
-        return remapped(m.mm(mm).vmas().at(va), m.broughtBack(entry.page()), entry);
+        return remapped(m.mm(mm).vmas().at(va), m.migrationTarget(entry.page()), entry);
     }
 }

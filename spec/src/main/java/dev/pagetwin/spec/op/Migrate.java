@@ -33,10 +33,10 @@ public final class Migrate {
      * until finish.
      */
     @Operation(
-            story = "migration isolates {page}",
+            text = "migration isolates {page}",
             weight = 4,
-            refuses = {PAGE_FREE, FOLIO_LOCKED, UNDER_WRITEBACK, NOT_MAPPED},
-            provoked = "move_pages, MADV_SOFT_OFFLINE, or split_huge_pages where the folio is split",
+            rejects = {PAGE_FREE, FOLIO_LOCKED, UNDER_WRITEBACK, NOT_MAPPED},
+            trigger = "move_pages, MADV_SOFT_OFFLINE, or split_huge_pages where the folio is split",
             then = {
                 Unmap.class,
                 Copy.class,
@@ -67,13 +67,13 @@ public final class Migrate {
      * was exclusive; EBUSY if it is pinned. Locks: folio lock and page table lock.
      */
     @Operation(
-            story = "{va} of {mm} becomes a migration entry",
+            text = "{va} of {mm} becomes a migration entry",
             weight = 12,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED})
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED})
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.takesEntry(m, mm, va);
+            Rejection no = Guards.canUnmapPte(m, mm, va);
             return no == null ? MigrateGuards.isolated(m, m.mm(mm).presentAt(va).page()) : no;
         }
 
@@ -95,8 +95,8 @@ public final class Migrate {
      * @param to the frame to copy to, or null if none can be allocated, which the kernel tries before it unmaps
      */
     @Operation(
-            story = "{page} is copied to {to}",
-            refuses = {
+            text = "{page} is copied to {to}",
+            rejects = {
                 PAGE_FREE,
                 NOT_ISOLATED,
                 MOVED,
@@ -119,8 +119,9 @@ public final class Migrate {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Folio copy = Folio.of(m.folio(page).order()).withLock(FolioLock.DESTINATION);
-            Machine out =
-                    m.folio(page).undecided() ? m : TagStorageUse.allocated(m, to, copy, TagStorageUse.wanted(m, page));
+            Machine out = m.folio(page).copyUncommitted()
+                    ? m
+                    : TagStorageUse.allocated(m, to, copy, TagStorageUse.wanted(m, page));
             return Outcome.ok(
                     Folios.copied(out, page, to).withFolio(page, m.folio(page).withTo(new Destination(to, false))));
         }
@@ -134,9 +135,9 @@ public final class Migrate {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "the copy replaces {page}",
+            text = "the copy replaces {page}",
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED})
+            rejects = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED})
     public record Move(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -163,11 +164,11 @@ public final class Migrate {
      * the locks of both folios.
      */
     @Operation(
-            story = "the copy of {page} is discarded",
+            text = "the copy of {page} is discarded",
             weight = 2,
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED},
-            impossible = Operation.BETWEEN)
+            rejects = {PAGE_FREE, NOT_ISOLATED, MOVED, NOT_COPIED},
+            impossible = Operation.NEEDS_RACE)
     public record Undo(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -186,10 +187,10 @@ public final class Migrate {
      * the destination after a successful move, else the source. Locks: the locks of both folios, page table lock.
      */
     @Operation(
-            story = "migration remaps {va} of {mm}",
+            text = "migration remaps {va} of {mm}",
             weight = 12,
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NOT_MIGRATING, PMD_MAPPED, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
+            rejects = {NO_SUCH_MM, NOT_MIGRATING, PMD_MAPPED, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -215,9 +216,9 @@ public final class Migrate {
      * {@code migrate_folio_undo_src}).
      */
     @Operation(
-            story = "the migration of {page} ends",
+            text = "the migration of {page} ends",
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
+            rejects = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
     public record Finish(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -226,9 +227,9 @@ public final class Migrate {
 
         @Override
         public Outcome step(Machine m) {
-            Pfn brought = m.broughtBack(page);
+            Pfn target = m.migrationTarget(page);
             Machine out = unlock(m, page);
-            return Outcome.ok(brought.equals(page) ? out : unlock(out, brought));
+            return Outcome.ok(target.equals(page) ? out : unlock(out, target));
         }
     }
 }

@@ -28,7 +28,7 @@ final class MigrateGuards {
         if (m.folio(page).moved()) {
             return MOVED;
         }
-        return m.folio(page).undecided() ? null : NOT_COPIED;
+        return m.folio(page).copyUncommitted() ? null : NOT_COPIED;
     }
 
     static @Nullable Rejection isolate(Machine m, Pfn page) {
@@ -56,7 +56,7 @@ final class MigrateGuards {
         if (Folios.mappings(m, page) > 0) {
             return STILL_MAPPED;
         }
-        if (m.folio(page).undecided()) {
+        if (m.folio(page).copyUncommitted()) {
             return Objects.equals(m.folio(page).destination(), to) ? null : COPIED;
         }
         return Folios.allocates(m, to, m.folio(page).order(), TagStorageUse.wanted(m, page));
@@ -67,7 +67,7 @@ final class MigrateGuards {
         if (no != null) {
             return no;
         }
-        if (m.folio(page).undecided()) {
+        if (m.folio(page).copyUncommitted()) {
             return NOT_MOVED;
         }
         return Folios.migrations(m, page) > 0 ? STILL_MIGRATING : null;

@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} locks {va} in memory",
+        text = "{mm} locks {va} in memory",
         weight = 2,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
         call = "mlock")
 public record Mlock(MmId mm, Va va, int len) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.rangeCallBegins(m, mm, va, len);
+        return Guards.canBeginRangeCall(m, mm, va, len);
     }
 
     @Override

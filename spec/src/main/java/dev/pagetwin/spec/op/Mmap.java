@@ -21,14 +21,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} maps {va}",
+        text = "{mm} maps {va}",
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
         call = "mmap")
 public record Mmap(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.mmapBegins(m, mm, va, len);
+        return Guards.canBeginMmap(m, mm, va, len);
     }
 
     @Override
@@ -37,7 +37,7 @@ public record Mmap(MmId mm, Va va, int len, Prot prot, boolean mte) implements O
         for (int i = 0; i < len; i++) {
             Va page = Va.of(va.index() + i);
             space = space.withVmas(space.vmas().with(page, new Vma(prot, mte)))
-                    .withGhost(space.ghost().with(page, m.nothingStored()));
+                    .withGhost(space.ghost().with(page, m.zeroContent()));
         }
         return Outcome.ok(m.withMm(mm, space));
     }

@@ -26,15 +26,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm}: mprotect on {va}",
+        text = "{mm}: mprotect on {va}",
         weight = 5,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
         call = "mprotect",
-        then = {Mprotect.ClearTags.class, Mprotect.Entry.class, Batch.Protect.class})
+        then = {Mprotect.ClearTags.class, Mprotect.ChangePte.class, Batch.Protect.class})
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.rangeCallBegins(m, mm, va, len);
+        return Guards.canBeginRangeCall(m, mm, va, len);
     }
 
     @Override
@@ -62,7 +62,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     /** The PTE under the VMA's new attributes ({@code can_change_pte_writable}). */
     static Pte.Present changed(Machine m, Pte.Present entry, Vma vma) {
         Prot most = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
-        return new Pte.Present(entry.page(), vma.entryProt(most), vma.mte(), entry.dirty(), entry.age());
+        return new Pte.Present(entry.page(), vma.pteProt(most), vma.mte(), entry.dirty(), entry.age());
     }
 
     private static @Nullable Protecting protecting(Machine m, MmId mm) {
@@ -77,12 +77,12 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
     /**
      * The first half of {@code mte_sync_tags} for a mapped page: {@code PG_mte_lock} is taken and the tags are cleared.
      * No folio lock is held, so another address space may look at the page now. Locks: the page table lock, until
-     * {@code mprotect.entry}.
+     * {@code mprotect.change-pte}.
      */
     @Operation(
-            story = "{mm}'s page has its tags cleared",
+            text = "{mm}'s page has its tags cleared",
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PRESENT, PMD_MAPPED, TAGS_VALID, TAGS_LOCKED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_PRESENT, PMD_MAPPED, TAGS_VALID, TAGS_LOCKED})
     public record ClearTags(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -100,7 +100,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (m.mm(mm).leafOf(call.next()) != null) {
                 return PMD_MAPPED;
             }
-            if (call.clearing() || !TagStorageUse.firstTags(m, target)) {
+            if (call.clearing() || !TagStorageUse.initTags(m, target)) {
                 return TAGS_VALID;
             }
             return Mapping.waitsForTags(m, target);
@@ -121,11 +121,11 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
      * its tags initialised in the same step ({@code change_huge_pmd}). Locks: the page table lock.
      */
     @Operation(
-            story = "mprotect changes a PTE of {mm}",
+            text = "mprotect changes a PTE of {mm}",
             weight = 4,
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED})
-    public record Entry(MmId mm) implements Op {
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, TAGS_LOCKED, TAGS_NOT_CLEARED})
+    public record ChangePte(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             if (!m.alive(mm)) {
@@ -146,7 +146,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             }
             Pte.Present target = target(m, mm, call.next());
             boolean alone = m.mm(mm).leafOf(call.next()) == null;
-            boolean expose = target != null && TagStorageUse.firstTags(m, target);
+            boolean expose = target != null && TagStorageUse.initTags(m, target);
             return alone && expose ? TAGS_NOT_CLEARED : null;
         }
 

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Resizes part of a VMA in place, or moves it ({@code mremap}). A move unmaps the destination and any truncated tail
- * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.entry}), then removes the old VMA. A failure does
+ * ({@code mremap.clear}), moves the PTEs one by one ({@code mremap.move-pte}), then removes the old VMA. A failure does
  * not restore the destination or the tail. Locks: {@code mmap_lock} (write), until the last PTE. The kernel detects a
  * range that spans VMAs only after unmapping the destination; the model rejects the whole call.
  *
@@ -32,14 +32,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(
         by = Actor.PROGRAM,
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, SPANS_VMAS, ALREADY_MAPPED, OVERLAPS},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, SPANS_VMAS, ALREADY_MAPPED, OVERLAPS},
         call = "mremap",
-        then = {Mremap.Clear.class, Mremap.Entry.class, Batch.Move.class, Zap.class, Batch.Zap.class})
+        then = {Mremap.Clear.class, Mremap.MovePte.class, Batch.Move.class, Zap.class, Batch.Zap.class})
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.rangeCallBegins(m, mm, va, len);
+        Rejection no = Guards.canBeginRangeCall(m, mm, va, len);
         if (no != null) {
             return no;
         }
@@ -131,7 +131,7 @@ public record Mremap(
         for (int i = 0; i < count; i++) {
             Va page = first.plus(i);
             space = space.withVmas(space.vmas().with(page, vma.plus(from + i)));
-            space = vma.shared() ? space : space.withGhost(space.ghost().with(page, m.nothingStored()));
+            space = vma.shared() ? space : space.withGhost(space.ghost().with(page, m.zeroContent()));
         }
         return m.withMm(mm, space);
     }
@@ -167,7 +167,7 @@ public record Mremap(
     /** Zaps one PTE of the mremap destination or truncated tail ({@code zap_pte_range}). Locks: the page table lock. */
     @Operation(
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL})
     public record Clear(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -196,8 +196,8 @@ public record Mremap(
      */
     @Operation(
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL})
-    public record Entry(MmId mm, Alloc table) implements Op {
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL})
+    public record MovePte(MmId mm, Alloc table) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             if (!m.alive(mm)) {
@@ -240,8 +240,7 @@ public record Mremap(
             Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
             return stored == null
                     ? moved
-                    : moved.withGhost(
-                            moved.ghost().with(from, m.nothingStored()).with(to, stored));
+                    : moved.withGhost(moved.ghost().with(from, m.zeroContent()).with(to, stored));
         }
     }
 }

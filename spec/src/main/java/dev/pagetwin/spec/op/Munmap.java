@@ -18,16 +18,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} unmaps {va}",
+        text = "{mm} unmaps {va}",
         weight = 2,
         ends = Ends.MEMORY,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED},
         call = "munmap",
         then = {Zap.class, Batch.Zap.class})
 public record Munmap(MmId mm, Va va, int len) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        return Guards.rangeCallBegins(m, mm, va, len);
+        return Guards.canBeginRangeCall(m, mm, va, len);
     }
 
     @Override

@@ -28,10 +28,10 @@ public sealed interface Op
                 Ldg,
                 Zap,
                 Mprotect.ClearTags,
-                Mprotect.Entry,
+                Mprotect.ChangePte,
                 Mremap.Clear,
-                Mremap.Entry,
-                Fork.Entry,
+                Mremap.MovePte,
+                Fork.CopyPte,
                 Fault,
                 Large.Fault,
                 Cow.Reuse,
@@ -126,7 +126,7 @@ public sealed interface Op
                 LargeSwapIn.Map,
                 TagRange,
                 SwapInFree.Slot,
-                SwapInFree.Entry {
+                SwapInFree.SetPte {
 
     /** The first failed precondition, or null if the step is enabled. Arguments must be within the bounds. */
     @Nullable

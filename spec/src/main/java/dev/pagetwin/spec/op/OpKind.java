@@ -87,7 +87,7 @@ public final class OpKind {
     public Set<Rejection> rejections() {
         Set<Rejection> all = rejections;
         if (all == null) {
-            all = Collections.unmodifiableSet(EnumSet.copyOf(Arrays.asList(facts().refuses())));
+            all = Collections.unmodifiableSet(EnumSet.copyOf(Arrays.asList(facts().rejects())));
             rejections = all;
         }
         return all;

@@ -7,23 +7,23 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Metadata of an operation, available through {@link OpKind}. At most one of {@link #call}, {@link #provoked} and
+ * Metadata of an operation, available through {@link OpKind}. At most one of {@link #call}, {@link #trigger} and
  * {@link #impossible} is set.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Operation {
     /** The usual {@link #weight}. */
-    int USUAL = 8;
+    int DEFAULT = 8;
 
     /** A reason for {@link #impossible}: the step needs a race. */
-    String BETWEEN = "it needs a race between two steps of a kernel path";
+    String NEEDS_RACE = "it needs a race between two steps of a kernel path";
 
     /** A reason for {@link #impossible}: the tag storage patch series was never merged. */
     String NO_KERNEL = "no released kernel manages tag storage";
 
     /** A reason for {@link #impossible}: the effect is invisible to user space. */
-    String UNSEEN = "user space does not see accessed bits";
+    String INVISIBLE = "user space does not see accessed bits";
 
     /** A reason for {@link #impossible}: the step needs a device that shares the page tables. */
     String SMMU = "the guest has no device that walks the page tables of a process";
@@ -32,22 +32,22 @@ public @interface Operation {
     Actor by() default Actor.KERNEL;
 
     /** A short description for traces, with placeholders such as {@code {mm}}; defaults to the operation's name. */
-    String story() default "";
+    String text() default "";
 
     /** The relative frequency in random tests. */
-    int weight() default USUAL;
+    int weight() default DEFAULT;
 
     /** The kind of activity that the step may complete. */
     Ends ends() default Ends.NOTHING;
 
     /** Every reason that its guards may give. */
-    Rejection[] refuses();
+    Rejection[] rejects();
 
     /** The system call or instruction that performs it on a real kernel. */
     String call() default "";
 
     /** The indirect trigger on a real kernel. */
-    String provoked() default "";
+    String trigger() default "";
 
     /** Why user space cannot cause it. */
     String impossible() default "";

@@ -40,10 +40,10 @@ public final class Pageout {
      * putback, and beyond a writepage that succeeds.
      */
     @Operation(
-            story = "reclaim isolates {page}",
+            text = "reclaim isolates {page}",
             weight = 3,
-            refuses = {PAGE_FREE, FOLIO_LOCKED, NOT_FILE_BACKED},
-            provoked = "memory.reclaim",
+            rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_FILE_BACKED},
+            trigger = "memory.reclaim",
             then = {
                 Pageout.Unmap.class,
                 Pageout.Writepage.class,
@@ -75,13 +75,13 @@ public final class Pageout {
      * page table lock.
      */
     @Operation(
-            story = "{va} of {mm} is unmapped",
+            text = "{va} of {mm} is unmapped",
             weight = 5,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED})
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED})
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.takesEntry(m, mm, va);
+            Rejection no = Guards.canUnmapPte(m, mm, va);
             no = no == null ? isolated(m, m.mm(mm).presentAt(va).page()) : no;
             return no == null ? Guards.notLocked(m, mm, va, 1) : no;
         }
@@ -104,9 +104,9 @@ public final class Pageout {
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
     @Operation(
-            story = "shmem page {page} goes to slot {slot}",
+            text = "shmem page {page} goes to slot {slot}",
             weight = 5,
-            refuses = {
+            rejects = {
                 PAGE_FREE,
                 NOT_ISOLATED,
                 STILL_MAPPED,
@@ -125,7 +125,7 @@ public final class Pageout {
             if (m.mappings(page) > 0) {
                 return STILL_MAPPED;
             }
-            no = Guards.takesSlot(m, slot);
+            no = Guards.canAllocSlot(m, slot);
             if (no != null) {
                 return no;
             }
@@ -152,11 +152,11 @@ public final class Pageout {
 
     /** Reclaim gives up on the page and unlocks it ({@code putback_lru_folio}). */
     @Operation(
-            story = "{page} is put back",
+            text = "{page} is put back",
             weight = 1,
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED},
-            impossible = Operation.BETWEEN)
+            rejects = {PAGE_FREE, NOT_ISOLATED},
+            impossible = Operation.NEEDS_RACE)
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -23,9 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} pins its page at {va}",
+        text = "{mm} pins its page at {va}",
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED, TAG_STORAGE
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED, TAG_STORAGE
         },
         call = "a fixed buffer of io_uring")
 public record Pin(MmId mm, Va va, boolean write) implements Op {

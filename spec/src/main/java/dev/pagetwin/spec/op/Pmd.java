@@ -31,9 +31,9 @@ public final class Pmd {
      * @param page the first frame to use, or null if no such folio can be allocated
      */
     @Operation(
-            story = "{mm} faults in THP {page} at {va}",
+            text = "{mm} faults in THP {page} at {va}",
             weight = 64,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 OUT_OF_RANGE,
@@ -48,7 +48,7 @@ public final class Pmd {
                 PAGE_IN_USE,
                 HOLDS_TAGS
             },
-            provoked = "the first access, with huge pages enabled")
+            trigger = "the first access, with huge pages enabled")
     public record Fault(MmId mm, Va va, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -77,10 +77,10 @@ public final class Pmd {
      * @param freeze whether migration entries are wanted
      */
     @Operation(
-            story = "the PMD of {mm} at {va} is split",
+            text = "the PMD of {mm} at {va} is split",
             weight = 1,
-            refuses = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED},
-            provoked = "mlock of one of its pages, and munlock")
+            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED},
+            trigger = "mlock of one of its pages, and munlock")
     public record Split(MmId mm, Va va, boolean freeze) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -107,9 +107,9 @@ public final class Pmd {
      * @param va the first page of the PMD mapping
      */
     @Operation(
-            story = "the PMD of {mm} at {va} becomes a migration entry",
+            text = "the PMD of {mm} at {va} becomes a migration entry",
             weight = 24,
-            refuses = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED})
+            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_PRESENT, NOT_ISOLATED})
     public record Unmap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -132,10 +132,10 @@ public final class Pmd {
      * @param va the first page of the PMD mapping
      */
     @Operation(
-            story = "migration remaps the THP at {va} of {mm}",
+            text = "migration remaps the THP at {va} of {mm}",
             weight = 24,
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_MIGRATING, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
+            rejects = {NO_SUCH_MM, NOT_PMD_MAPPED, NOT_MIGRATING, NOT_MAPPED, NOT_MOVED, TAGS_LOCKED})
     public record Remap(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -170,9 +170,9 @@ public final class Pmd {
      * @param va the first page of the PMD mapping
      */
     @Operation(
-            story = "{mm} reuses its THP at {va}",
+            text = "{mm} reuses its THP at {va}",
             weight = 24,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -182,11 +182,11 @@ public final class Pmd {
                 NOT_ACCESSIBLE,
                 SHARED
             },
-            provoked = "a write that changes nothing")
+            trigger = "a write that changes nothing")
     public record Reuse(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.faultBegins(m, mm, va);
+            Rejection no = Guards.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }

@@ -21,7 +21,7 @@ public final class Ptrace {
     private Ptrace() {}
 
     private static @Nullable Rejection finds(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.faultBegins(m, mm, va);
+        Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -40,9 +40,9 @@ public final class Ptrace {
      */
     @Operation(
             by = Actor.OBSERVATION,
-            story = "a tracer reads the tag of {va} of {mm}",
+            text = "a tracer reads the tag of {va} of {mm}",
             weight = 1,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_TAGGED, NO_STORAGE},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_TAGGED, NO_STORAGE},
             call = "PTRACE_PEEKMTETAGS")
     public record Peek(MmId mm, Va va, int granule) implements Op {
         @Override
@@ -58,7 +58,7 @@ public final class Ptrace {
 
         @Override
         public Outcome step(Machine m) {
-            return Outcome.value(m.behind(mm, va).tags().get(granule), m);
+            return Outcome.value(m.mappedContent(mm, va).tags().get(granule), m);
         }
     }
 
@@ -71,9 +71,9 @@ public final class Ptrace {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "a tracer tags {va} of {mm}",
+            text = "a tracer tags {va} of {mm}",
             weight = 2,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_ACCESSIBLE, NOT_TAGGED},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PRESENT, NOT_ACCESSIBLE, NOT_TAGGED},
             call = "PTRACE_POKEMTETAGS",
             then = Ptrace.Finish.class)
     public record Poke(MmId mm, Va va, int granule, int tag) implements Op {
@@ -103,10 +103,10 @@ public final class Ptrace {
      * ({@code set_page_dirty_lock}). Until then only the reference prevents reclaim. Locks: folio lock.
      */
     @Operation(
-            story = "the tracer of {mm} marks the page dirty",
+            text = "the tracer of {mm} marks the page dirty",
             weight = 4,
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, FOLIO_LOCKED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, FOLIO_LOCKED})
     public record Finish(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

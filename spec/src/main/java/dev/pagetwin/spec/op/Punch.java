@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{off} is punched",
+        text = "{off} is punched",
         weight = 1,
-        refuses = {FOLIO_LOCKED, PTE_LOCKED},
+        rejects = {FOLIO_LOCKED, PTE_LOCKED},
         call = "fallocate(FALLOC_FL_PUNCH_HOLE)")
 public record Punch(Offset off) implements Op {
     @Override
@@ -43,7 +43,7 @@ public record Punch(Offset off) implements Op {
 
     @Override
     public Outcome step(Machine m) {
-        Machine out = m.withFile(m.file().without(off).withGhost(off, m.nothingStored()));
+        Machine out = m.withFile(m.file().without(off).withGhost(off, m.zeroContent()));
         Pfn page = m.file().resident(off);
         SlotId slot = m.file().swapped(off);
         if (page != null) {

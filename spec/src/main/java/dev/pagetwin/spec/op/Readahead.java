@@ -11,10 +11,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Swap readahead reads a slot into the swap cache ({@code read_swap_cache_async}); tags are not restored yet. */
 @Operation(
-        story = "{slot} is read ahead into {page}",
+        text = "{slot} is read ahead into {page}",
         weight = 3,
-        refuses = {SLOT_UNUSED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
-        provoked = "madvise(MADV_WILLNEED)")
+        rejects = {SLOT_UNUSED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
+        trigger = "madvise(MADV_WILLNEED)")
 public record Readahead(SlotId slot, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -32,9 +32,9 @@ public final class Reclaim {
      * @param slot the first slot to use, or null if none are found
      */
     @Operation(
-            story = "{page} goes to slot {slot}",
+            text = "{page} goes to slot {slot}",
             weight = 5,
-            refuses = {
+            rejects = {
                 PAGE_FREE,
                 FOLIO_LOCKED,
                 CACHED,
@@ -47,7 +47,7 @@ public final class Reclaim {
                 SLOT_IN_USE,
                 HIGHER_PRIORITY_DEVICE_HAS_ROOM
             },
-            provoked = "madvise(MADV_PAGEOUT), or memory.reclaim where the page is shared",
+            trigger = "madvise(MADV_PAGEOUT), or memory.reclaim where the page is shared",
             then = {
                 Unmap.class,
                 Writeback.class,
@@ -75,10 +75,10 @@ public final class Reclaim {
 
     /** Reclaim isolates and locks a page that is already in the swap cache. */
     @Operation(
-            story = "reclaim isolates {page}",
+            text = "reclaim isolates {page}",
             weight = 4,
-            refuses = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK},
-            provoked = "memory.reclaim",
+            rejects = {PAGE_FREE, FOLIO_LOCKED, NOT_CACHED, UNDER_WRITEBACK},
+            trigger = "memory.reclaim",
             then = {
                 Unmap.class,
                 Writeback.class,
@@ -91,7 +91,7 @@ public final class Reclaim {
     public record Isolate(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return Guards.cachedAndQuiet(m, page);
+            return Guards.cachedAndIdle(m, page);
         }
 
         @Override
@@ -108,9 +108,9 @@ public final class Reclaim {
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
     @Operation(
-            story = "{va} of {mm} is unmapped",
+            text = "{va} of {mm} is unmapped",
             weight = 12,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED, CANNOT_FAIL})
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PMD_MAPPED, PTE_LOCKED, NOT_ISOLATED, MLOCKED, CANNOT_FAIL})
     public record Unmap(MmId mm, Va va, Alloc dup, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -127,8 +127,8 @@ public final class Reclaim {
                 return Outcome.failed(Errno.EBUSY, m);
             }
             SlotId slot = Folios.slot(m, page);
-            Pte.Swap away = new Pte.Swap(slot, m.page(page).exclusive());
-            return Outcome.ok(Mapping.replace(Folios.saved(m, SaveAt.UNMAP, page, slot), mm, va, away));
+            Pte.Swap nonPresent = new Pte.Swap(slot, m.page(page).exclusive());
+            return Outcome.ok(Mapping.replace(Folios.saved(m, SaveAt.UNMAP, page, slot), mm, va, nonPresent));
         }
     }
 
@@ -139,10 +139,10 @@ public final class Reclaim {
      * @param tagalloc whether tag allocation succeeds, if the design saves tags in this step
      */
     @Operation(
-            story = "{page} is written out",
+            text = "{page} is written out",
             weight = 14,
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL})
+            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL})
     public record Writeback(Pfn page, Alloc tagalloc) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -169,9 +169,9 @@ public final class Reclaim {
 
     /** The device has written the page ({@code folio_end_writeback}). */
     @Operation(
-            story = "{page} has been written",
+            text = "{page} has been written",
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_UNDER_WRITEBACK})
+            rejects = {PAGE_FREE, NOT_UNDER_WRITEBACK})
     public record EndWriteback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -194,10 +194,10 @@ public final class Reclaim {
      * @param busy whether another task holds a transient reference
      */
     @Operation(
-            story = "{page} is dropped",
+            text = "{page} is dropped",
             weight = 16,
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, DIRTY})
+            rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, DIRTY})
     public record Drop(Pfn page, boolean busy) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -215,11 +215,11 @@ public final class Reclaim {
 
     /** Reclaim gives up on the page and unlocks it ({@code putback_lru_folio}). */
     @Operation(
-            story = "{page} is put back",
+            text = "{page} is put back",
             weight = 1,
             ends = Ends.WORK,
-            refuses = {PAGE_FREE, NOT_ISOLATED},
-            impossible = Operation.BETWEEN)
+            rejects = {PAGE_FREE, NOT_ISOLATED},
+            impossible = Operation.NEEDS_RACE)
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -41,11 +41,11 @@ final class ReclaimGuards {
         if (Folios.mappings(m, page) == 0) {
             return NOT_MAPPED;
         }
-        return Folios.pins(m, page) > 0 ? PINNED : Guards.takesSlots(m, slot, folio.order());
+        return Folios.pins(m, page) > 0 ? PINNED : Guards.canAllocSlots(m, slot, folio.order());
     }
 
     static @Nullable Rejection unmap(Machine m, MmId mm, Va va, Alloc dup, Alloc tagalloc) {
-        Rejection no = Guards.takesEntry(m, mm, va);
+        Rejection no = Guards.canUnmapPte(m, mm, va);
         if (no != null) {
             return no;
         }

@@ -22,14 +22,14 @@ final class Release {
      * that is disabled or swapoff is running.
      */
     static Machine swapFree(Machine m, SlotId slot) {
-        return swapFree(m, slot, !m.bounds().profile().slotCache() || m.anyLeaving());
+        return swapFree(m, slot, !m.bounds().profile().slotCache() || m.swapoffRunning());
     }
 
     private static Machine swapFree(Machine m, SlotId slot, boolean direct) {
         if (m.users(slot) > 0 || m.cachedAt(slot) != null || m.claimed(slot)) {
             return m;
         }
-        return m.withSlot(slot, new Slot(direct ? SlotState.FREE : SlotState.RETURNING, m.blank()));
+        return m.withSlot(slot, new Slot(direct ? SlotState.FREE : SlotState.IN_SLOT_CACHE, m.blank()));
     }
 
     /** {@code put_swap_folio}: a large folio's slots skip the swap slot cache if all are unreferenced. */

@@ -40,14 +40,14 @@ public final class Shmem {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm} maps {off} at {va}",
+            text = "{mm} maps {off} at {va}",
             weight = 2,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, ALREADY_MAPPED},
             call = "mmap of a memfd, shared")
     public record Mmap(MmId mm, Va va, int len, Offset off, Prot prot, boolean mte) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.mmapBegins(m, mm, va, len);
+            Rejection no = Guards.canBeginMmap(m, mm, va, len);
             return no == null && !m.bounds().inFile(off, len) ? OUT_OF_RANGE : no;
         }
 
@@ -68,10 +68,10 @@ public final class Shmem {
      * @param page the frame to use, or null if none can be allocated
      */
     @Operation(
-            story = "{off} gets {page}",
+            text = "{off} gets {page}",
             weight = 2,
-            refuses = {POPULATED, PAGE_IN_USE, HOLDS_TAGS},
-            provoked = "a write of a zero to the file")
+            rejects = {POPULATED, PAGE_IN_USE, HOLDS_TAGS},
+            trigger = "a write of a zero to the file")
     public record Add(Offset off, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -84,7 +84,7 @@ public final class Shmem {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             boolean scrub = m.bounds().profile().scrub();
-            Page zeroed = scrub ? m.blank().withTags(m.nothingStored().tags()) : m.blank();
+            Page zeroed = scrub ? m.blank().withTags(m.zeroContent().tags()) : m.blank();
             return Outcome.ok(m.withFolio(page, Folio.NEW)
                     .withPage(page, zeroed)
                     .withFile(m.file().with(off, new FileEntry.Resident(page))));
@@ -98,9 +98,9 @@ public final class Shmem {
      * @param write whether the access is a write
      */
     @Operation(
-            story = "{mm} maps the page of {va}",
+            text = "{mm} maps the page of {va}",
             weight = 3,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -111,11 +111,11 @@ public final class Shmem {
                 FOLIO_LOCKED,
                 TAGS_LOCKED
             },
-            provoked = "an access")
+            trigger = "an access")
     public record Fault(MmId mm, Va va, boolean write) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = ShmemFaults.faultBegins(m, mm, va);
+            Rejection no = ShmemFaults.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -153,15 +153,15 @@ public final class Shmem {
      * {@code mmap_lock} (read), until the fault ends.
      */
     @Operation(
-            story = "{mm} takes a swap fault at {va}",
+            text = "{mm} takes a swap fault at {va}",
             weight = 3,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_FILE_BACKED, NOT_PERMITTED, NOT_SWAPPED},
-            provoked = "a read",
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_FILE_BACKED, NOT_PERMITTED, NOT_SWAPPED},
+            trigger = "a read",
             then = {dev.pagetwin.spec.op.SwapIn.Read.class, SwapIn.class})
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = ShmemFaults.faultBegins(m, mm, va);
+            Rejection no = ShmemFaults.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -184,10 +184,10 @@ public final class Shmem {
      * {@code mmap_lock} (read); folio lock.
      */
     @Operation(
-            story = "{mm} swaps the shmem page in",
+            text = "{mm} swaps the shmem page in",
             weight = 4,
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
     public record SwapIn(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -196,7 +196,9 @@ public final class Shmem {
             }
             boolean ours = m.mm(mm).call() instanceof SwappingIn call
                     && m.mm(mm).vmas().at(call.va()).shared();
-            return ours ? Guards.takesCached(m, m.call(mm, SwappingIn.class).page()) : NO_SUCH_CALL;
+            return ours
+                    ? Guards.canLockCachedPage(m, m.call(mm, SwappingIn.class).page())
+                    : NO_SUCH_CALL;
         }
 
         @Override
@@ -214,17 +216,17 @@ public final class Shmem {
 
     /** swapoff takes a page of the swap cache back to the shmem file ({@code shmem_unuse}). Locks: folio lock. */
     @Operation(
-            story = "swapoff swaps in {off}",
+            text = "swapoff swaps in {off}",
             weight = 2,
-            refuses = {SWAP_NOT_LEAVING, NOT_SWAPPED, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
+            rejects = {NO_SWAPOFF_RUNNING, NOT_SWAPPED, NOT_CACHED, FOLIO_LOCKED, UNDER_WRITEBACK})
     public record Unuse(Offset off) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             SlotId slot = m.file().swapped(off);
-            if (!m.anyLeaving() || (slot != null && m.deviceStateOf(slot) != SwapDeviceState.LEAVING)) {
-                return SWAP_NOT_LEAVING;
+            if (!m.swapoffRunning() || (slot != null && m.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF)) {
+                return NO_SWAPOFF_RUNNING;
             }
-            return slot == null ? NOT_SWAPPED : Guards.takesCached(m, m.cachedAt(slot));
+            return slot == null ? NOT_SWAPPED : Guards.canLockCachedPage(m, m.cachedAt(slot));
         }
 
         @Override

@@ -19,8 +19,8 @@ final class ShmemFaults {
     private ShmemFaults() {}
 
     /** Preconditions of a fault in a readable shmem VMA. */
-    static @Nullable Rejection faultBegins(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.faultBegins(m, mm, va);
+    static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
+        Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }

@@ -19,9 +19,9 @@ public final class Smmu {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "a device reads {va} of {mm}",
+            text = "a device reads {va} of {mm}",
             weight = 2,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
             impossible = Operation.SMMU)
     public record Touch(MmId mm, Va va) implements Op {
         @Override
@@ -43,9 +43,9 @@ public final class Smmu {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "a device stores {data} to {va} of {mm}",
+            text = "a device stores {data} to {va} of {mm}",
             weight = 3,
-            refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
+            rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
             impossible = Operation.SMMU)
     public record Store(MmId mm, Va va, int data) implements Op {
         @Override

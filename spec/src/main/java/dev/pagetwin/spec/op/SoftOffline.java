@@ -15,9 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * ({@code page_handle_poison}). A failed migration ends with {@code migrate.finish}.
  */
 @Operation(
-        story = "{page} is soft-offlined",
+        text = "{page} is soft-offlined",
         weight = 1,
-        refuses = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
+        rejects = {PAGE_FREE, NOT_ISOLATED, NOT_MOVED, STILL_MIGRATING})
 public record SoftOffline(Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *     the other halves stay whole
  */
 @Operation(
-        story = "the folio of {page} is split",
-        refuses = {PAGE_FREE, NOT_ISOLATED, COPIED, NOT_LARGE, CACHED, STILL_MAPPED, PMD_MAPPED})
+        text = "the folio of {page} is split",
+        rejects = {PAGE_FREE, NOT_ISOLATED, COPIED, NOT_LARGE, CACHED, STILL_MAPPED, PMD_MAPPED})
 public record Split(Pfn page, boolean busy, int into, boolean uneven) implements Op {
     /** Into single pages. */
     public Split(Pfn page, boolean busy) {

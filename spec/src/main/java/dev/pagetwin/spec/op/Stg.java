@@ -19,9 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} tags {va}",
+        text = "{mm} tags {va}",
         weight = 6,
-        refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
+        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
         call = "stg to every granule that the model's granule covers")
 public record Stg(MmId mm, Va va, int granule, int tag) implements Op {
     @Override

@@ -29,10 +29,10 @@ public final class Storage {
      * subject to COW, and zeroes the tags of an untagged page. Locks: {@code mmap_lock} (read); page table lock.
      */
     @Operation(
-            story = "{mm} finds that its page at {va} has tag storage",
+            text = "{mm} finds that its page at {va} has tag storage",
             weight = 12,
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, NO_STORAGE, TAGS_LOCKED},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, NO_STORAGE, TAGS_LOCKED},
             impossible = Operation.NO_KERNEL)
     public record Map(MmId mm, Va va) implements Op {
         @Override
@@ -60,9 +60,9 @@ public final class Storage {
      * storage, until the last claim.
      */
     @Operation(
-            story = "{mm} reserves tag storage for {va}",
+            text = "{mm} reserves tag storage for {va}",
             weight = 12,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -78,7 +78,7 @@ public final class Storage {
     public record Reserve(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.faultBegins(m, mm, va);
+            Rejection no = Guards.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -117,9 +117,9 @@ public final class Storage {
      * their tags are restored in the same step.
      */
     @Operation(
-            story = "{mm} reserves a block",
+            text = "{mm} reserves a block",
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, BLOCK_IN_USE},
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, BLOCK_IN_USE},
             impossible = Operation.NO_KERNEL)
     public record Claim(MmId mm) implements Op {
         @Override
@@ -158,10 +158,10 @@ public final class Storage {
      * undone and the folio is isolated for migration (EBUSY). If it is pinned, the result is EFAULT.
      */
     @Operation(
-            story = "{mm} cannot reserve a block: {why}",
+            text = "{mm} cannot reserve a block: {why}",
             weight = 2,
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL},
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CANNOT_FAIL},
             impossible = Operation.NO_KERNEL)
     public record Fail(MmId mm, Why why) implements Op {
         @Override
@@ -185,7 +185,7 @@ public final class Storage {
             if (why != Why.BUSY) {
                 return Outcome.failed(why == Why.SIGNAL ? Errno.EINTR : Errno.ENOMEM, out);
             }
-            return StorageFaults.movedAway(out, call.page());
+            return StorageFaults.isolatedForMigration(out, call.page());
         }
     }
 
@@ -194,9 +194,9 @@ public final class Storage {
      * (EBUSY). If it is pinned, the result is EFAULT. Locks: {@code mmap_lock} (read); folio lock.
      */
     @Operation(
-            story = "{mm} must migrate {va} out of tag storage",
+            text = "{mm} must migrate {va} out of tag storage",
             weight = 6,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, TAGGABLE},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_WAITING, PMD_MAPPED, TAGGABLE},
             impossible = Operation.NO_KERNEL)
     public record Evacuate(MmId mm, Va va) implements Op {
         @Override
@@ -211,7 +211,7 @@ public final class Storage {
 
         @Override
         public Outcome step(Machine m) {
-            return StorageFaults.movedAway(m, m.mm(mm).presentAt(va).page());
+            return StorageFaults.isolatedForMigration(m, m.mm(mm).presentAt(va).page());
         }
     }
 
@@ -224,9 +224,9 @@ public final class Storage {
      */
     @Operation(
             by = Actor.PROGRAM,
-            story = "{mm} pins its page at {va} for a short time",
+            text = "{mm} pins its page at {va} for a short time",
             weight = 2,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED},
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_EXCLUSIVE, PINNED},
             impossible = Operation.NO_KERNEL)
     public record Pin(MmId mm, Va va, boolean write) implements Op {
         @Override

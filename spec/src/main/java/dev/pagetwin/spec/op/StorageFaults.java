@@ -20,7 +20,7 @@ final class StorageFaults {
 
     /** Requires a fault on a fault-on-access PTE. */
     static @Nullable Rejection waits(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.faultBegins(m, mm, va);
+        Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -39,7 +39,7 @@ final class StorageFaults {
     }
 
     /** Isolates the folio for migration (EBUSY). Fails with EFAULT if it is pinned, or else with EAGAIN. */
-    static Outcome movedAway(Machine m, Pfn page) {
+    static Outcome isolatedForMigration(Machine m, Pfn page) {
         Rejection stays = new Migrate.Isolate(page).guard(m);
         if (stays == null && Folios.pins(m, page) == 0) {
             return Outcome.failed(Errno.EBUSY, new Migrate.Isolate(page).step(m).machine());

@@ -17,9 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} stores to {va}",
+        text = "{mm} stores to {va}",
         weight = 3,
-        refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
+        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE},
         call = "stores to every granule")
 public record Store(MmId mm, Va va, int data) implements Op {
     @Override

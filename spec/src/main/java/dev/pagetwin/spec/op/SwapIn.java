@@ -41,7 +41,7 @@ public final class SwapIn {
     }
 
     /** Whether swap cache bypass is allowed: a synchronous device and a swap count of 1. */
-    static boolean readsPast(Machine m, SlotId slot) {
+    static boolean bypassesSwapCache(Machine m, SlotId slot) {
         return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
     }
 
@@ -78,10 +78,11 @@ public final class SwapIn {
         Machine out = TagStorageUse.allocated(m, page, folio, tagged);
         for (int i = 0; i < folio.pages(); i++) {
             Slot slot = m.slot(first.plus(i));
-            out = out.withPage(page.plus(i), m.blank().withData(slot.due().data()));
+            out = out.withPage(page.plus(i), m.blank().withData(slot.expected().data()));
             out = bypass
                     ? out
-                    : out.withSlot(first.plus(i), slot.withDue(slot.due().withData(0)));
+                    : out.withSlot(
+                            first.plus(i), slot.withExpected(slot.expected().withData(0)));
         }
         return out;
     }
@@ -91,10 +92,10 @@ public final class SwapIn {
      * until the fault ends.
      */
     @Operation(
-            story = "{mm} takes a swap fault at {va}",
+            text = "{mm} takes a swap fault at {va}",
             weight = 6,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PERMITTED, NOT_SWAPPED},
-            provoked = "a read",
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_PERMITTED, NOT_SWAPPED},
+            trigger = "a read",
             then = {
                 SwapIn.Read.class,
                 LargeSwapIn.Read.class,
@@ -105,7 +106,7 @@ public final class SwapIn {
     public record Lookup(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.faultBegins(m, mm, va);
+            Rejection no = Guards.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -134,9 +135,9 @@ public final class SwapIn {
      * @param bypass whether the swap cache is skipped, which claims the slot
      */
     @Operation(
-            story = "{page} is read for {mm}",
+            text = "{page} is read for {mm}",
             ends = Ends.CALL,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 NO_SUCH_CALL,
                 CACHED,
@@ -160,7 +161,7 @@ public final class SwapIn {
                 return unreadable;
             }
             if (bypass
-                    && (!readsPast(m, call.slot())
+                    && (!bypassesSwapCache(m, call.slot())
                             || m.mm(mm).vmas().at(call.va()).shared())) {
                 return NO_BYPASS;
             }
@@ -185,9 +186,9 @@ public final class SwapIn {
      * writeback does not affect exclusivity. Locks: {@code mmap_lock} (read); folio lock; page table lock.
      */
     @Operation(
-            story = "{mm} maps the swapped-in page",
+            text = "{mm} maps the swapped-in page",
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, TAGS_LOCKED})
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, TAGS_LOCKED})
     public record Map(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -221,10 +222,10 @@ public final class SwapIn {
 
     /** Retries the fault, because another task has swapped the page in or freed the slot. */
     @Operation(
-            story = "{mm} retries the fault",
+            text = "{mm} retries the fault",
             ends = Ends.WORK,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, CACHED, SLOT_READABLE},
-            impossible = Operation.BETWEEN)
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, CACHED, SLOT_READABLE},
+            impossible = Operation.NEEDS_RACE)
     public record Retry(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -27,9 +27,9 @@ public final class SwapInFree {
      * {@code mmap_lock} (read); folio lock; page table lock; the latter two until the PTE is set.
      */
     @Operation(
-            story = "{mm} restores tags and frees the slot",
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, UNDER_WRITEBACK, NOT_EXCLUSIVE},
-            impossible = Operation.BETWEEN)
+            text = "{mm} restores tags and frees the slot",
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL, NOT_CACHED, FOLIO_LOCKED, LARGE, UNDER_WRITEBACK, NOT_EXCLUSIVE},
+            impossible = Operation.NEEDS_RACE)
     public record Slot(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -45,8 +45,8 @@ public final class SwapInFree {
             if (folio.large() || folio.writeback()) {
                 return folio.large() ? LARGE : UNDER_WRITEBACK;
             }
-            Pte.Swap due = new Pte.Swap(call.slot(), true);
-            return Objects.equals(due, m.mm(mm).swap(call.va())) ? null : NOT_EXCLUSIVE;
+            Pte.Swap expected = new Pte.Swap(call.slot(), true);
+            return Objects.equals(expected, m.mm(mm).swap(call.va())) ? null : NOT_EXCLUSIVE;
         }
 
         @Override
@@ -62,11 +62,11 @@ public final class SwapInFree {
 
     /** Replaces the swap entry with a present PTE ({@code set_pte_at}), which ends the fault. */
     @Operation(
-            story = "{mm} installs the PTE",
+            text = "{mm} installs the PTE",
             ends = Ends.CALL,
-            refuses = {NO_SUCH_MM, NO_SUCH_CALL},
-            impossible = Operation.BETWEEN)
-    public record Entry(MmId mm) implements Op {
+            rejects = {NO_SUCH_MM, NO_SUCH_CALL},
+            impossible = Operation.NEEDS_RACE)
+    public record SetPte(MmId mm) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
             if (!m.alive(mm)) {

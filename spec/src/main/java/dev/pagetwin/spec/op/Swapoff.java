@@ -19,9 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "swapoff begins",
+        text = "swapoff begins",
         weight = 2,
-        refuses = {SWAP_NOT_ON, SWAPOFF_RUNNING},
+        rejects = {SWAP_NOT_ON, SWAPOFF_RUNNING},
         call = "swapoff",
         then = {Unuse.class, Shmem.Unuse.class, FreeSwap.class, Readahead.class, Swapoff.Finish.class})
 public record Swapoff(SwapDeviceId device) implements Op {
@@ -35,15 +35,15 @@ public record Swapoff(SwapDeviceId device) implements Op {
         if (m.devices().at(device) != SwapDeviceState.ON) {
             return SWAP_NOT_ON;
         }
-        return m.anyLeaving() ? SWAPOFF_RUNNING : null;
+        return m.swapoffRunning() ? SWAPOFF_RUNNING : null;
     }
 
     @Override
     public Outcome step(Machine m) {
         Slot free = Slot.free(m.bounds().granules());
-        Machine out = m.withDeviceState(device, SwapDeviceState.LEAVING);
+        Machine out = m.withDeviceState(device, SwapDeviceState.IN_SWAPOFF);
         for (var slot : m.bounds().slotIds()) {
-            if (m.slot(slot).state() == SlotState.RETURNING) {
+            if (m.slot(slot).state() == SlotState.IN_SLOT_CACHE) {
                 out = out.withSlot(slot, free);
             }
         }
@@ -52,9 +52,9 @@ public record Swapoff(SwapDeviceId device) implements Op {
 
     /** Disables the empty swap device and frees all its saved tags ({@code arch_swap_invalidate_area}). */
     @Operation(
-            story = "swapoff ends",
+            text = "swapoff ends",
             ends = Ends.WORK,
-            refuses = {SWAP_NOT_LEAVING, SLOT_IN_USE})
+            rejects = {NO_SWAPOFF_RUNNING, SLOT_IN_USE})
     public record Finish(SwapDeviceId device) implements Op {
         /** For the first swap device. */
         public Finish() {
@@ -63,8 +63,8 @@ public record Swapoff(SwapDeviceId device) implements Op {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            if (m.devices().at(device) != SwapDeviceState.LEAVING) {
-                return SWAP_NOT_LEAVING;
+            if (m.devices().at(device) != SwapDeviceState.IN_SWAPOFF) {
+                return NO_SWAPOFF_RUNNING;
             }
             return m.anySlotInUse(device) ? SLOT_IN_USE : null;
         }
@@ -77,10 +77,10 @@ public record Swapoff(SwapDeviceId device) implements Op {
 
     /** A signal interrupts swapoff (EINTR); the device is enabled again with its remaining slots. */
     @Operation(
-            story = "swapoff is interrupted",
+            text = "swapoff is interrupted",
             weight = 1,
             ends = Ends.WORK,
-            refuses = SWAP_NOT_LEAVING,
+            rejects = NO_SWAPOFF_RUNNING,
             impossible = "the signal would have to come between two PTEs")
     public record Interrupt(SwapDeviceId device) implements Op {
         /** For the first swap device. */
@@ -90,7 +90,7 @@ public record Swapoff(SwapDeviceId device) implements Op {
 
         @Override
         public @Nullable Rejection guard(Machine m) {
-            return m.devices().at(device) == SwapDeviceState.LEAVING ? null : SWAP_NOT_LEAVING;
+            return m.devices().at(device) == SwapDeviceState.IN_SWAPOFF ? null : NO_SWAPOFF_RUNNING;
         }
 
         @Override

@@ -10,7 +10,7 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Enables a swap device ({@code swapon}). */
-@Operation(by = Actor.PROGRAM, story = "swap is enabled", ends = Ends.WORK, refuses = SWAP_NOT_OFF, call = "swapon")
+@Operation(by = Actor.PROGRAM, text = "swap is enabled", ends = Ends.WORK, rejects = SWAP_NOT_OFF, call = "swapon")
 public record Swapon(SwapDeviceId device) implements Op {
     /** For the first swap device. */
     public Swapon() {

@@ -20,9 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} tags a granule range of {va}",
+        text = "{mm} tags a granule range of {va}",
         weight = 6,
-        refuses = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
+        rejects = {NO_SUCH_MM, NOT_PRESENT, PTE_LOCKED, NOT_ACCESSIBLE, NOT_TAGGED},
         call = "stg to every granule of the range")
 public record TagRange(MmId mm, Va va, TagSpan granules, int tag) implements Op {
     @Override

@@ -16,10 +16,10 @@ final class TagStorageUse {
      */
     static Machine allocated(Machine m, Pfn page, Folio folio, boolean tagged) {
         Machine out = m.withFolio(page, folio);
-        return tagged && m.managed() && atOnce(out, page) ? out.withStorage(page) : out;
+        return tagged && m.managed() && canReserveNow(out, page) ? out.withStorage(page) : out;
     }
 
-    private static boolean atOnce(Machine m, Pfn page) {
+    private static boolean canReserveNow(Machine m, Pfn page) {
         return m.bounds().profile().claim() != Claim.ALWAYS
                 && m.blocks(page).stream().allMatch(block -> held(m, block) || !m.claimed(block) && m.empty(block));
     }
@@ -29,12 +29,12 @@ final class TagStorageUse {
     }
 
     /** The PTE to install: fault-on-access if it would expose tags of a page without tag storage. */
-    static Pte.Present closed(Machine m, Pte.Present entry) {
+    static Pte.Present withStorageCheck(Machine m, Pte.Present entry) {
         return entry.exposesTags() && !m.hasStorage(entry.page()) ? entry.waiting() : entry;
     }
 
     /** Whether installing the PTE requires initialising the page's tags. */
-    static boolean firstTags(Machine m, Pte.Present entry) {
+    static boolean initTags(Machine m, Pte.Present entry) {
         return entry.exposesTags()
                 && m.hasStorage(entry.page())
                 && !m.page(entry.page()).tagged();
@@ -47,10 +47,10 @@ final class TagStorageUse {
     static boolean wanted(Machine m, Pfn page) {
         return m.managed()
                 && m.pagesOf(page).stream()
-                        .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved() || comesBackTagged(m, one));
+                        .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved() || remapsTagged(m, one));
     }
 
-    private static boolean comesBackTagged(Machine m, Pfn page) {
+    private static boolean remapsTagged(Machine m, Pfn page) {
         return m.mms()
                 .any(mm -> mm.vmas().keys().stream()
                         .anyMatch(va -> mm.vmas().at(va).mte()

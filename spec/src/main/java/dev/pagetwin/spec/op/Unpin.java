@@ -13,10 +13,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Unpins a page ({@code unpin_user_page}), and frees it if that was the last reference. Locks: none. */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm} unpins the page pinned at {va}",
+        text = "{mm} unpins the page pinned at {va}",
         weight = 2,
         ends = Ends.WORK,
-        refuses = {NO_SUCH_MM, NOT_PINNED},
+        rejects = {NO_SUCH_MM, NOT_PINNED},
         call = "unregistering the fixed buffer")
 public record Unpin(MmId mm, Va va) implements Op {
     @Override

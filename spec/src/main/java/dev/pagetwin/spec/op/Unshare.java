@@ -20,7 +20,7 @@ public final class Unshare {
     private Unshare() {}
 
     private static @Nullable Rejection guard(Machine m, MmId mm, Va va) {
-        Rejection no = Guards.privateFaultBegins(m, mm, va);
+        Rejection no = Guards.canBeginPrivateFault(m, mm, va);
         if (no != null) {
             return no;
         }
@@ -42,9 +42,9 @@ public final class Unshare {
      * Locks: {@code mmap_lock} (read); page table lock; folio lock.
      */
     @Operation(
-            story = "the page of {mm} at {va} becomes exclusive",
+            text = "the page of {mm} at {va} becomes exclusive",
             weight = 3,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -80,9 +80,9 @@ public final class Unshare {
      * @param busy whether another task holds a transient reference, so that a sole owner copies too
      */
     @Operation(
-            story = "the page of {mm} at {va} is copied to {page}, to be pinned",
+            text = "the page of {mm} at {va} is copied to {page}, to be pinned",
             weight = 3,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,

@@ -18,10 +18,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code mmap_lock} (read); folio lock; page table lock.
  */
 @Operation(
-        story = "swapoff swaps in {va} of {mm}",
-        refuses = {
+        text = "swapoff swaps in {va} of {mm}",
+        rejects = {
             NO_SUCH_MM,
-            SWAP_NOT_LEAVING,
+            NO_SWAPOFF_RUNNING,
             MMAP_LOCKED,
             NOT_SWAPPED,
             NOT_CACHED,
@@ -32,8 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Unuse(MmId mm, Va va) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        if (!m.anyLeaving()) {
-            return SWAP_NOT_LEAVING;
+        if (!m.swapoffRunning()) {
+            return NO_SWAPOFF_RUNNING;
         }
         if (!m.alive(mm)) {
             return NO_SUCH_MM;
@@ -45,11 +45,11 @@ public record Unuse(MmId mm, Va va) implements Op {
         if (entry == null) {
             return NOT_SWAPPED;
         }
-        if (m.deviceStateOf(entry.slot()) != SwapDeviceState.LEAVING) {
-            return SWAP_NOT_LEAVING;
+        if (m.deviceStateOf(entry.slot()) != SwapDeviceState.IN_SWAPOFF) {
+            return NO_SWAPOFF_RUNNING;
         }
         Pfn page = m.cachedAt(entry.slot());
-        Rejection no = Guards.takesCached(m, page);
+        Rejection no = Guards.canLockCachedPage(m, page);
         return page == null || no != null
                 ? no
                 : Mapping.waitsForTags(m, Mapping.swappedIn(m.mm(mm).vmas().at(va), page));

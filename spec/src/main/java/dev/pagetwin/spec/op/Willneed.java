@@ -19,14 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(
         by = Actor.PROGRAM,
-        story = "{mm}: MADV_WILLNEED reads {va} into {page}",
+        text = "{mm}: MADV_WILLNEED reads {va} into {page}",
         weight = 3,
-        refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_SWAPPED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
+        rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, NOT_SWAPPED, CACHED, SLOT_CLAIMED, PAGE_IN_USE, HOLDS_TAGS},
         call = "madvise(MADV_WILLNEED)")
 public record Willneed(MmId mm, Va va, Pfn page) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
-        Rejection no = Guards.faultBegins(m, mm, va);
+        Rejection no = Guards.canBeginFault(m, mm, va);
         if (no != null) {
             return no;
         }

@@ -22,9 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the range are already split. Locks: the page table lock.
  */
 @Operation(
-        story = "a PTE of {mm} is zapped",
+        text = "a PTE of {mm} is zapped",
         ends = Ends.CALL,
-        refuses = {NO_SUCH_MM, NO_SUCH_CALL})
+        rejects = {NO_SUCH_MM, NO_SUCH_CALL})
 public record Zap(MmId mm) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
@@ -100,9 +100,7 @@ public record Zap(MmId mm) implements Op {
         }
         boolean stays = reason == ZapReason.DONTNEED;
         return space.withGhost(
-                stays
-                        ? space.ghost().with(va, m.nothingStored())
-                        : space.ghost().without(va));
+                stays ? space.ghost().with(va, m.zeroContent()) : space.ghost().without(va));
     }
 
     private static Machine finishIfDone(Machine m, MmId mm, Zapping call) {

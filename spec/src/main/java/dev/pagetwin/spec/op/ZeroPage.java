@@ -27,14 +27,14 @@ public final class ZeroPage {
      * the page table lock.
      */
     @Operation(
-            story = "{mm} reads the zero page at {va}",
+            text = "{mm} reads the zero page at {va}",
             weight = 2,
-            refuses = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PERMITTED, POPULATED},
-            provoked = "a read")
+            rejects = {NO_SUCH_MM, MMAP_LOCKED, NOT_MAPPED, FILE_BACKED, NOT_PERMITTED, POPULATED},
+            trigger = "a read")
     public record Fault(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.privateFaultBegins(m, mm, va);
+            Rejection no = Guards.canBeginPrivateFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -59,9 +59,9 @@ public final class ZeroPage {
      * @param page the frame to use, or null if none can be allocated
      */
     @Operation(
-            story = "{mm} writes to the zero page at {va} and gets {page}",
+            text = "{mm} writes to the zero page at {va} and gets {page}",
             weight = 4,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 MMAP_LOCKED,
                 NOT_MAPPED,
@@ -71,11 +71,11 @@ public final class ZeroPage {
                 PAGE_IN_USE,
                 HOLDS_TAGS
             },
-            provoked = "a write that changes nothing")
+            trigger = "a write that changes nothing")
     public record Cow(MmId mm, Va va, @Nullable Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {
-            Rejection no = Guards.faultBegins(m, mm, va);
+            Rejection no = Guards.canBeginFault(m, mm, va);
             if (no != null) {
                 return no;
             }
@@ -100,10 +100,10 @@ public final class ZeroPage {
      * does not track why a folio was isolated. Locks: folio lock and page table lock.
      */
     @Operation(
-            story = "{va} of {mm} is remapped to the zero page",
+            text = "{va} of {mm} is remapped to the zero page",
             weight = 24,
             ends = Ends.WORK,
-            refuses = {
+            rejects = {
                 NO_SUCH_MM,
                 NOT_MIGRATING,
                 PMD_MAPPED,

@@ -37,7 +37,7 @@ public enum LinuxRelease {
             "large-swap-in.read bypass=yes",
             "flush-slot",
             "swap-in-free.slot",
-            "swap-in-free.entry");
+            "swap-in-free.set-pte");
 
     private final String text;
     private final Set<String> never;

@@ -3,9 +3,9 @@ package dev.pagetwin.spec.state;
 /**
  * The expected content of a page (ghost state): the data and tags last stored. One value represents all its data.
  *
- * @param mayVanish whether {@code MADV_FREE} was applied since the last store, so that it may read as zero
+ * @param discardable whether {@code MADV_FREE} was applied since the last store, so that it may read as zero
  */
-public record Content(int data, Tags tags, boolean mayVanish) {
+public record Content(int data, Tags tags, boolean discardable) {
     /** Content that must be preserved. */
     public Content(int data, Tags tags) {
         this(data, tags, false);
@@ -25,7 +25,7 @@ public record Content(int data, Tags tags, boolean mayVanish) {
     }
 
     /** This content after {@code MADV_FREE}. */
-    public Content letGo() {
+    public Content lazilyFreed() {
         return new Content(data, tags, true);
     }
 

@@ -63,7 +63,7 @@ public record Folio(
     }
 
     /** Whether migration has copied the folio but has neither committed nor rolled back. */
-    public boolean undecided() {
+    public boolean copyUncommitted() {
         return to != null && !to.moved();
     }
 

@@ -6,20 +6,20 @@ import dev.pagetwin.spec.id.SlotState;
  * A swap slot. Its swap count is derived from the swap entries.
  *
  * @param state the allocation state
- * @param due the expected content on swap-in: the data (unless in the swap cache) and the last saved tags, which a
+ * @param expected the expected content on swap-in: the data (unless in the swap cache) and the last saved tags, which a
  *     tagged swap cache page overrides. Blank unless in use.
  */
-public record Slot(SlotState state, Page due) {
+public record Slot(SlotState state, Page expected) {
     /** A free slot. */
     public static Slot free(int granules) {
         return new Slot(SlotState.FREE, Page.blank(granules));
     }
 
     public Slot withState(SlotState value) {
-        return new Slot(value, due);
+        return new Slot(value, expected);
     }
 
-    public Slot withDue(Page value) {
+    public Slot withExpected(Page value) {
         return new Slot(state, value);
     }
 }

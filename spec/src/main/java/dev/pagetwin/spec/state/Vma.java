@@ -68,7 +68,7 @@ public record Vma(
      * The maximum permissions of a reinstalled PTE, given its previous ones. Shared mappings have no COW, so only the
      * VMA limits them.
      */
-    public Prot entryProt(Prot before) {
+    public Prot pteProt(Prot before) {
         return shared() ? prot : prot.min(before);
     }
 }

@@ -262,17 +262,17 @@ class WitnessTest {
                         "NoLostTags",
                         "the record is lost",
                         SWAPPED,
-                        m -> owes(m, m.slot(S0).due().withoutTags(TagState.UNTAGGED))),
+                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "NoLostTags",
                         "the record is lost while the page is read ahead",
                         AHEAD,
-                        m -> owes(m, m.slot(S0).due().withoutTags(TagState.UNTAGGED))),
+                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "NoLostTags",
                         "the record is somebody else's",
                         SWAPPED,
-                        m -> owes(m, m.slot(S0).due().withTags(SEVEN))),
+                        m -> owes(m, m.slot(S0).expected().withTags(SEVEN))),
                 state(
                         "NoLostTags",
                         "the page read ahead has foreign tags, which overrule the record",
@@ -287,8 +287,8 @@ class WitnessTest {
                         "NoLeakedTagStorage",
                         "a record that nobody owns",
                         BOOT,
-                        ledger ->
-                                new Accounting(ledger.references(), ledger.mappings(), ledger.users(), List.of("s0"))));
+                        accounting -> new Accounting(
+                                accounting.references(), accounting.mappings(), accounting.users(), List.of("s0"))));
     }
 
     private static List<Witness> migrating() {
@@ -385,12 +385,12 @@ class WitnessTest {
                         "NoLostTags",
                         "the record is lost that is the file's",
                         FILE_STORED,
-                        m -> owes(m, m.slot(S0).due().withoutTags(TagState.UNTAGGED))),
+                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "EmptyEntryReadsZero",
                         "a hole that remembers",
                         FILE_HOLE,
-                        m -> m.withFile(m.file().withGhost(O0, m.nothingStored().withData(3)))),
+                        m -> m.withFile(m.file().withGhost(O0, m.zeroContent().withData(3)))),
                 state(
                         "SwapEntrySlotIsInUse",
                         "the slot is free, and the file names it",
@@ -428,12 +428,12 @@ class WitnessTest {
                                                 .with(V1, m.mm(A).vmas().at(V1).protectedAs(Prot.RW, true))))));
     }
 
-    private static Machine owes(Machine m, Page due) {
-        return m.withSlot(S0, m.slot(S0).withDue(due));
+    private static Machine owes(Machine m, Page expected) {
+        return m.withSlot(S0, m.slot(S0).withExpected(expected));
     }
 
     private static Tags tagsDue(Machine m) {
-        return m.slot(S0).due().tags();
+        return m.slot(S0).expected().tags();
     }
 
     private static List<Witness> slots() {
@@ -443,7 +443,7 @@ class WitnessTest {
                         "SwapEntrySlotIsInUse",
                         "the slot is on its way to be free",
                         BLANK_SWAPPED,
-                        m -> m.withSlot(S0, Slot.free(2).withState(SlotState.RETURNING))),
+                        m -> m.withSlot(S0, Slot.free(2).withState(SlotState.IN_SLOT_CACHE))),
                 state("CachedSlotIsInUse", "the slot is free", CACHED, m -> m.withSlot(S0, Slot.free(2))),
                 state(
                         "SlotInUseIsReferenced",
@@ -470,7 +470,7 @@ class WitnessTest {
                         "DisabledSwapDeviceIsEmpty",
                         "swapoff ended too early",
                         OFF,
-                        m -> m.withSlot(S0, m.slot(S0).withState(SlotState.RETURNING))));
+                        m -> m.withSlot(S0, m.slot(S0).withState(SlotState.IN_SLOT_CACHE))));
     }
 
     private static List<Witness> pages() {
@@ -564,23 +564,29 @@ class WitnessTest {
                         "SwapCountMatchesEntries",
                         "one too few",
                         SWAPPED,
-                        ledger -> new Accounting(
-                                ledger.references(),
-                                ledger.mappings(),
-                                ledger.users().with(S0, 0),
-                                ledger.orphans())),
+                        accounting -> new Accounting(
+                                accounting.references(),
+                                accounting.mappings(),
+                                accounting.users().with(S0, 0),
+                                accounting.leakedTags())),
                 books(
                         "MapcountMatchesMappings",
                         "one too many",
                         OWNER,
-                        ledger -> new Accounting(
-                                ledger.references(), ledger.mappings().with(P0, 2), ledger.users(), ledger.orphans())),
+                        accounting -> new Accounting(
+                                accounting.references(),
+                                accounting.mappings().with(P0, 2),
+                                accounting.users(),
+                                accounting.leakedTags())),
                 books(
                         "RefcountMatchesReferences",
                         "one too many",
                         OWNER,
-                        ledger -> new Accounting(
-                                ledger.references().with(P0, 2), ledger.mappings(), ledger.users(), ledger.orphans())));
+                        accounting -> new Accounting(
+                                accounting.references().with(P0, 2),
+                                accounting.mappings(),
+                                accounting.users(),
+                                accounting.leakedTags())));
     }
 
     private static List<Witness> locked() {
@@ -675,8 +681,12 @@ class WitnessTest {
                         m -> m.withFolio(P8, Folio.NEW)),
                 state("StorageIsNotTagged", "it was reserved as for data", WAITS, m -> m.withStorage(P8)),
                 state("TagStorageCoversFolio", "the head alone has it", LARGE_CLOSED, m -> withoutStorage(m, P1)),
-                books("TagBlockCountMatchesUsers", "one too many", HAS_STORAGE, ledger -> storageUsers(ledger, 2)),
-                books("TagBlockCountMatchesUsers", "none", HAS_STORAGE, ledger -> storageUsers(ledger, 0)),
+                books(
+                        "TagBlockCountMatchesUsers",
+                        "one too many",
+                        HAS_STORAGE,
+                        accounting -> storageUsers(accounting, 2)),
+                books("TagBlockCountMatchesUsers", "none", HAS_STORAGE, accounting -> storageUsers(accounting, 0)),
                 state(
                         "TagReservationsAreSerialised",
                         "a block that the folio does not need",
@@ -700,7 +710,7 @@ class WitnessTest {
                 books.mappings(),
                 books.users(),
                 books.storageUsers().with(P8, count),
-                books.orphans());
+                books.leakedTags());
     }
 
     private static Pte.Present untaggedAt(Machine m) {
@@ -725,9 +735,9 @@ class WitnessTest {
         return witnesses().stream()
                 .map(w -> DynamicTest.dynamicTest(w.property() + ": " + w.bug(), () -> {
                     Machine good = w.good().machine();
-                    Checks reach = new Checks();
-                    named(w.property()).judge(good, Accounting.of(good), reach);
-                    assertThat(reach.reached()).isPositive();
+                    Checks checks = new Checks();
+                    named(w.property()).judge(good, Accounting.of(good), checks);
+                    assertThat(checks.reached()).isPositive();
                     assertThat(Scenario.broken(good)).isEmpty();
                 }));
     }
@@ -744,9 +754,9 @@ class WitnessTest {
         Machine claimed = CLAIMED.machine();
         Machine claimedAlone = claimed.withMm(A, claimed.mm(A).withoutPte(V0));
         for (Machine wanted : List.of(SWAPPED.machine(), CACHED.machine(), claimedAlone)) {
-            Checks reach = reached("SlotInUseIsReferenced", wanted);
-            assertThat(reach.reached()).isEqualTo(1);
-            assertThat(reach.broken()).isEmpty();
+            Checks checks = reached("SlotInUseIsReferenced", wanted);
+            assertThat(checks.reached()).isEqualTo(1);
+            assertThat(checks.broken()).isEmpty();
         }
     }
 
@@ -779,10 +789,10 @@ class WitnessTest {
 
     private static Checks orphaned(Machine m) {
         Accounting books = Accounting.of(m);
-        Checks reach = new Checks();
+        Checks checks = new Checks();
         named("NoLeakedTagStorage")
-                .judge(m, new Accounting(books.references(), books.mappings(), books.users(), List.of("A v0")), reach);
-        return reach;
+                .judge(m, new Accounting(books.references(), books.mappings(), books.users(), List.of("A v0")), checks);
+        return checks;
     }
 
     @Test
@@ -945,14 +955,14 @@ class WitnessTest {
     Stream<DynamicTest> monitorsJudgeTheOrder() {
         return sequences().stream()
                 .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.what(), () -> {
-                    Checks reach = new Checks();
+                    Checks checks = new Checks();
                     Monitor monitor = Monitor.ALL.stream()
                             .filter(m -> m.name().equals(s.monitor()))
                             .findFirst()
                             .orElseThrow();
-                    monitor.judge(s.before(), s.events(), reach);
-                    assertThat(reach.reached()).isEqualTo(1);
-                    assertThat(reach.broken()).hasSize(s.broken());
+                    monitor.judge(s.before(), s.events(), checks);
+                    assertThat(checks.reached()).isEqualTo(1);
+                    assertThat(checks.broken()).hasSize(s.broken());
                 }));
     }
 
@@ -1000,8 +1010,8 @@ class WitnessTest {
     }
 
     private static Checks reached(String name, Machine m) {
-        Checks reach = new Checks();
-        named(name).judge(m, Accounting.of(m), reach);
-        return reach;
+        Checks checks = new Checks();
+        named(name).judge(m, Accounting.of(m), checks);
+        return checks;
     }
 }

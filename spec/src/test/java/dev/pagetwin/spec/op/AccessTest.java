@@ -42,7 +42,7 @@ class AccessTest extends PathTest {
         assertThat(m.page(P0).data()).isZero();
         assertThat(m.mm(A).presentAt(V0).dirty()).isTrue();
         assertThat(m.mm(A).ghost().at(V0)).isEqualTo(new Content(9, Tags.zero(2)));
-        assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.nothingStored());
+        assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.zeroContent());
     }
 
     @Test

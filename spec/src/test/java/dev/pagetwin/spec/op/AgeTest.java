@@ -143,7 +143,7 @@ class AgeTest extends PathTest {
 
     @Test
     void reclaimInTheMiddleOfAForkLeavesNoOldEntryBesideANewOne() {
-        Op next = new Fork.Entry(A, Alloc.OK);
+        Op next = new Fork.CopyPte(A, Alloc.OK);
         Scenario half = owner().then(new Fork(A, B))
                 .then(next)
                 .then(new Age.Reference(B, V0))
@@ -155,7 +155,7 @@ class AgeTest extends PathTest {
     @Test
     void protectionAndMovesKeepTheAge() {
         assertThat(ages(old().protect(A, V0, Prot.RO, true), V0, V1)).containsExactly(OLD, OLD);
-        Op next = new Mremap.Entry(A, Alloc.OK);
+        Op next = new Mremap.MovePte(A, Alloc.OK);
         Scenario moved =
                 old().then(TOUCH).then(new Mremap(A, V0, 2, 2, V2)).then(next).then(next);
         assertThat(ages(moved, V2, V3)).containsExactly(YOUNG, UNKNOWN);

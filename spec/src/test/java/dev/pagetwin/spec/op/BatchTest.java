@@ -52,7 +52,7 @@ class BatchTest extends PathTest {
     @Test
     void aBatchOfForkIsItsEntriesOneAfterTheOther() {
         Scenario forking = owner().then(new Fork(A, B));
-        Op one = new Fork.Entry(A, Alloc.OK);
+        Op one = new Fork.CopyPte(A, Alloc.OK);
         assertThat(forking.then(new Batch.Fork(A)).machine())
                 .isEqualTo(forking.then(one).then(one).machine());
     }
@@ -67,7 +67,7 @@ class BatchTest extends PathTest {
     @Test
     void aBatchOfMoveIsItsEntriesOneAfterTheOther() {
         Scenario moving = owner().then(new Mremap(A, V0, 2, 2, V2));
-        Op one = new Mremap.Entry(A, Alloc.OK);
+        Op one = new Mremap.MovePte(A, Alloc.OK);
         Scenario moved = moving.then(new Batch.Move(A)).reads(A, V2, 3).readsTag(A, V3, 6);
         assertThat(moved.machine()).isEqualTo(moving.then(one).then(one).machine());
     }
@@ -75,7 +75,7 @@ class BatchTest extends PathTest {
     @Test
     void aBatchOfMprotectIsItsEntriesOneAfterTheOther() {
         Scenario protecting = owner().then(new Mprotect(A, V0, 2, Prot.RO, true));
-        Op one = new Mprotect.Entry(A);
+        Op one = new Mprotect.ChangePte(A);
         Scenario done = protecting.then(new Batch.Protect(A)).reads(A, V1, 4).readsTag(A, V0, 5);
         assertThat(done.machine()).isEqualTo(protecting.then(one).then(one).machine());
     }
@@ -88,7 +88,7 @@ class BatchTest extends PathTest {
                 .protect(B, V0, Prot.RW, true)
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
                 .rejects(new Batch.Protect(A), Rejection.NOT_LARGE)
-                .then(new Mprotect.Entry(A))
+                .then(new Mprotect.ChangePte(A))
                 .rejects(new Batch.Protect(A), Rejection.TAGS_NOT_CLEARED);
     }
 

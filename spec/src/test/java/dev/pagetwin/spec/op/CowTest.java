@@ -63,7 +63,7 @@ class CowTest extends PathTest {
     void whatTheReferencesProveIsTakenOutOfTheSwapCacheAndIsExclusive() {
         Machine m = LEFT_CACHED.then(REUSE).machine();
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withDirty(true));
-        assertThat(m.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(m.page(P0).exclusive()).isTrue();
     }
 
@@ -122,7 +122,7 @@ class CowTest extends PathTest {
         Machine m = LEFT_CACHED.then(COPY_BUSY).then(MAP).machine();
         assertThat(m.mm(A).presentAt(V0).page()).isEqualTo(P1);
         assertThat(m.free(P0)).isTrue();
-        assertThat(m.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
     }
 
     @Test

@@ -24,11 +24,11 @@ class ExitTest extends PathTest {
 
     @Test
     void takesTheVmasAtOnceAndTheProcessWithItsLastEntry() {
-        Scenario leaving = SHARED.then(new Exit(B));
-        assertThat(leaving.machine().mm(B).vmas().isEmpty()).isTrue();
-        assertThat(leaving.machine().writeLocked(B)).isTrue();
+        Scenario inSwapoff = SHARED.then(new Exit(B));
+        assertThat(inSwapoff.machine().mm(B).vmas().isEmpty()).isTrue();
+        assertThat(inSwapoff.machine().writeLocked(B)).isTrue();
 
-        Machine m = leaving.then(new Zap(B)).machine();
+        Machine m = inSwapoff.then(new Zap(B)).machine();
         assertThat(m.alive(B)).isFalse();
         assertThat(m.mappings(P0)).isEqualTo(1);
     }
@@ -49,8 +49,8 @@ class ExitTest extends PathTest {
         Scenario half = OWNER.tagged(A, V1, P1)
                 .swapOut(A, V1, S0)
                 .then(new Fork(A, B))
-                .then(new Fork.Entry(A, Alloc.OK))
-                .fails(new Fork.Entry(A, Alloc.FAILS), Errno.ENOMEM);
+                .then(new Fork.CopyPte(A, Alloc.OK))
+                .fails(new Fork.CopyPte(A, Alloc.FAILS), Errno.ENOMEM);
         half.rejects(new Exit(A), Rejection.LAST_MM);
     }
 

@@ -25,7 +25,7 @@ class ForkCopyTest extends PathTest {
     private static final Scenario PINNED =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6).then(new Pin(A, V0, true));
     private static final Scenario FORKING = PINNED.then(new Fork(A, B));
-    private static final Op ENTRY = new Fork.Entry(A, Alloc.OK);
+    private static final Op ENTRY = new Fork.CopyPte(A, Alloc.OK);
     private static final Op COPY = new ForkCopy(A, P1);
 
     @Test

@@ -28,8 +28,8 @@ class ForkTest extends PathTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0).stg(A, V0, 6);
     private static final Scenario SWAPPED = OWNER.swapOut(A, V0, S0);
     private static final Scenario FORKING = OWNER.then(new Fork(A, B));
-    private static final Op ENTRY = new Fork.Entry(A, Alloc.OK);
-    private static final Op ENTRY_FAILS = new Fork.Entry(A, Alloc.FAILS);
+    private static final Op ENTRY = new Fork.CopyPte(A, Alloc.OK);
+    private static final Op ENTRY_FAILS = new Fork.CopyPte(A, Alloc.FAILS);
 
     @Test
     void theChildHasTheVmasAtOnceAndNothingStoredYet() {
@@ -37,7 +37,7 @@ class ForkTest extends PathTest {
 
         assertThat(m.mm(B).vmas()).isEqualTo(m.mm(A).vmas());
         assertThat(m.mm(B).ptes().isEmpty()).isTrue();
-        assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.nothingStored());
+        assertThat(m.mm(B).ghost().at(V0)).isEqualTo(m.zeroContent());
         assertThat(m.mm(A).call()).isEqualTo(new Forking(B, V0));
     }
 
@@ -122,10 +122,10 @@ class ForkTest extends PathTest {
                 row(new Fork(A, B), "A forks, and B exists", FORKING, Rejection.MMAP_LOCKED),
                 row(new Fork(A, B), "B exists", OWNER.fork(A, B), Rejection.MM_EXISTS),
                 row(new Fork(A, A), "A is not its own child", OWNER, Rejection.MM_EXISTS),
-                row(new Fork.Entry(B, Alloc.OK), "no process B", OWNER, Rejection.NO_SUCH_MM),
+                row(new Fork.CopyPte(B, Alloc.OK), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(ENTRY, "A has no call", OWNER, Rejection.NO_SUCH_CALL),
                 row(ENTRY_FAILS, "A has no call", OWNER, Rejection.NO_SUCH_CALL),
-                row(new Fork.Entry(B, Alloc.OK), "B is the child", FORKING, Rejection.NO_SUCH_CALL),
+                row(new Fork.CopyPte(B, Alloc.OK), "B is the child", FORKING, Rejection.NO_SUCH_CALL),
                 row(ENTRY_FAILS, "the entry is present", FORKING, Rejection.CANNOT_FAIL));
     }
 }

@@ -73,7 +73,7 @@ class LargeSwapInTest extends PathTest {
     List<Row> refusals() {
         Scenario looked = faulting(OUT, V0);
         Scenario read = looked.then(READ);
-        Scenario moved = OUT.then(new Mremap(A, V1, 1, 1, V2)).then(new Mremap.Entry(A, Op.Alloc.OK));
+        Scenario moved = OUT.then(new Mremap(A, V1, 1, 1, V2)).then(new Mremap.MovePte(A, Op.Alloc.OK));
         Scenario parted = OUT.fork(A, B)
                 .then(new Munmap(A, V1, 1))
                 .zapAll(A)

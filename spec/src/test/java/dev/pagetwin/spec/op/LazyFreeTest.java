@@ -35,7 +35,7 @@ class LazyFreeTest extends PathTest {
         assertThat(m.folio(P0).lazyFree()).isTrue();
         assertThat(m.folio(P0).dirty()).isFalse();
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(new Pte.Present(P0, Prot.RW, true, false));
-        assertThat(m.mm(A).ghost().at(V0).mayVanish()).isTrue();
+        assertThat(m.mm(A).ghost().at(V0).discardable()).isTrue();
     }
 
     @Test
@@ -93,7 +93,7 @@ class LazyFreeTest extends PathTest {
     void aPageThatOthersMapIsPassedOver() {
         Machine m = OWNER.fork(A, B).then(MARK).machine();
         assertThat(m.folio(P0).lazyFree()).isFalse();
-        assertThat(m.mm(B).ghost().at(V0).mayVanish()).isFalse();
+        assertThat(m.mm(B).ghost().at(V0).discardable()).isFalse();
     }
 
     @Test
@@ -113,13 +113,13 @@ class LazyFreeTest extends PathTest {
     void forkAndMremapPassOverAnEntryThatIsDiscardedMeanwhile() {
         Machine forked = MARKED.then(new Fork(A, B))
                 .then(DISCARD)
-                .then(new Fork.Entry(A, Alloc.OK))
+                .then(new Fork.CopyPte(A, Alloc.OK))
                 .machine();
         assertThat(forked.mm(A).call()).isNull();
         assertThat(forked.mm(B).ptes().isEmpty()).isTrue();
         Machine moved = MARKED.then(new Mremap(A, V0, 1, 1, V1))
                 .then(DISCARD)
-                .then(new Mremap.Entry(A, Alloc.OK))
+                .then(new Mremap.MovePte(A, Alloc.OK))
                 .machine();
         assertThat(moved.mm(A).call()).isNull();
         assertThat(moved.mm(A).ghost().at(V1)).isEqualTo(Content.zero(2));

@@ -139,7 +139,7 @@ class MigrateTest extends PathTest {
         Scenario half = UNMAPPED.then(new Mprotect(A, V0, 1, Prot.RO, false))
                 .rejects(new Mprotect.ClearTags(A), Rejection.NOT_PRESENT)
                 .then(REMAP);
-        assertThat(half.then(new Mprotect.Entry(A))
+        assertThat(half.then(new Mprotect.ChangePte(A))
                         .machine()
                         .mm(A)
                         .presentAt(V0)
@@ -152,7 +152,7 @@ class MigrateTest extends PathTest {
         Scenario plain = PLAIN.fork(A, B).then(ISOLATE).then(UNMAP).protect(A, V0, Prot.RW, true);
         Scenario clearing = plain.then(new Mprotect(B, V0, 1, Prot.RW, true)).then(new Mprotect.ClearTags(B));
         clearing.rejects(REMAP, Rejection.TAGS_LOCKED)
-                .then(new Mprotect.Entry(B))
+                .then(new Mprotect.ChangePte(B))
                 .then(REMAP)
                 .readsTag(A, V0, 0);
     }
@@ -306,13 +306,14 @@ class MigrateTest extends PathTest {
 
     @Test
     void swapoffWaitsForMigration() {
-        Scenario leaving = HALF.then(ISOLATE)
+        Scenario inSwapoff = HALF.then(ISOLATE)
                 .then(UNMAP)
                 .migrateTo(P0, P1)
                 .then(new Swapoff())
                 .rejects(new Unuse(B, V0), Rejection.FOLIO_LOCKED)
                 .rejects(new FreeSwap(P1), Rejection.FOLIO_LOCKED);
-        leaving.then(REMAP)
+        inSwapoff
+                .then(REMAP)
                 .then(FINISH)
                 .then(new Unuse(B, V0))
                 .then(new FreeSwap(P1))

@@ -46,7 +46,7 @@ class MlockTest extends PathTest {
 
     @Test
     void aMovedVmaIsLockedWhereItIsNow() {
-        Scenario moved = LOCKED.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.Entry(A, Alloc.OK));
+        Scenario moved = LOCKED.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).vmas().at(V2).locked()).isTrue();
         assertThat(moved.then(new Mmap(A, V0, 1, Prot.RW, true))
                         .machine()

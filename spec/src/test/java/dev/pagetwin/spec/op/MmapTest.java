@@ -27,7 +27,7 @@ class MmapTest extends PathTest {
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V1, V2);
         assertThat(m.mm(A).vmas().at(V2)).isEqualTo(new Vma(Prot.RO, true));
-        assertThat(m.mm(A).ghost().at(V2)).isEqualTo(m.nothingStored());
+        assertThat(m.mm(A).ghost().at(V2)).isEqualTo(m.zeroContent());
         assertThat(m.mm(A).ptes().isEmpty()).isTrue();
     }
 

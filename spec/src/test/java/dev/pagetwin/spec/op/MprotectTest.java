@@ -32,8 +32,8 @@ class MprotectTest extends PathTest {
     private static final Mprotect TAG_B = new Mprotect(B, V0, 1, Prot.RW, true);
     private static final Op CLEAR_A = new Mprotect.ClearTags(A);
     private static final Op CLEAR_B = new Mprotect.ClearTags(B);
-    private static final Op ENTRY_A = new Mprotect.Entry(A);
-    private static final Op ENTRY_B = new Mprotect.Entry(B);
+    private static final Op ENTRY_A = new Mprotect.ChangePte(A);
+    private static final Op ENTRY_B = new Mprotect.ChangePte(B);
 
     @ParameterizedTest
     @EnumSource
@@ -128,7 +128,7 @@ class MprotectTest extends PathTest {
                 row(ENTRY_A, "A has no call", PLAIN, Rejection.NO_SUCH_CALL),
                 row(ENTRY_B, "A clears the page", race, Rejection.TAGS_LOCKED),
                 row(ENTRY_A, "nobody has cleared the page", asked, Rejection.TAGS_NOT_CLEARED),
-                row(new Fork.Entry(A, Alloc.OK), "A protects", asked, Rejection.NO_SUCH_CALL),
+                row(new Fork.CopyPte(A, Alloc.OK), "A protects", asked, Rejection.NO_SUCH_CALL),
                 row(new Zap(A), "A protects", asked, Rejection.NO_SUCH_CALL),
                 row(new Fork(A, C), "A protects", asked, Rejection.MMAP_LOCKED));
     }

@@ -38,8 +38,8 @@ class MremapTest extends PathTest {
             .then(new Fault(A, V0, true, P0))
             .then(new Fault(A, V1, true, P1))
             .stg(A, V1, 5);
-    private static final Op ENTRY = new Mremap.Entry(A, Alloc.OK);
-    private static final Op ENTRY_FAILS = new Mremap.Entry(A, Alloc.FAILS);
+    private static final Op ENTRY = new Mremap.MovePte(A, Alloc.OK);
+    private static final Op ENTRY_FAILS = new Mremap.MovePte(A, Alloc.FAILS);
     private static final Op CLEAR = new Mremap.Clear(A);
     private static final Scenario WIDE = Scenario.from(Machine.boot(new Bounds(1, 4, 2, 1, 2, 16, 16, Scenario.SYNC)))
             .then(new Mmap(A, V0, 2, Prot.RW, true))
@@ -57,7 +57,7 @@ class MremapTest extends PathTest {
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V0, V1, V2);
         assertThat(m.mm(A).vmas().at(V2)).isEqualTo(new Vma(Prot.RW, true));
-        assertThat(m.mm(A).ghost().at(V2)).isEqualTo(m.nothingStored());
+        assertThat(m.mm(A).ghost().at(V2)).isEqualTo(m.zeroContent());
         assertThat(m.mm(A).call()).isNull();
     }
 
@@ -244,7 +244,7 @@ class MremapTest extends PathTest {
                 row(new Mremap.Clear(B), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(CLEAR, "A has no call", OWNER, Rejection.NO_SUCH_CALL),
                 row(CLEAR, "nothing left to clear", MOVING, Rejection.NO_SUCH_CALL),
-                row(new Mremap.Entry(B, Alloc.OK), "no process B", OWNER, Rejection.NO_SUCH_MM),
+                row(new Mremap.MovePte(B, Alloc.OK), "no process B", OWNER, Rejection.NO_SUCH_MM),
                 row(ENTRY, "A has no call", OWNER, Rejection.NO_SUCH_CALL),
                 row(ENTRY_FAILS, "A is not that far", CLEARING, Rejection.NO_SUCH_CALL),
                 row(ENTRY_FAILS, "A goes back", HALF, Rejection.CANNOT_FAIL));

@@ -35,7 +35,7 @@ class OpKindTest {
                 arguments(Mmap.class, "mmap"),
                 arguments(Mprotect.class, "mprotect"),
                 arguments(Mprotect.ClearTags.class, "mprotect.clear-tags"),
-                arguments(Fork.Entry.class, "fork.entry"),
+                arguments(Fork.CopyPte.class, "fork.copy-pte"),
                 arguments(SwapIn.Lookup.class, "swap-in.lookup"),
                 arguments(Reclaim.AddToSwap.class, "reclaim.add-to-swap"),
                 arguments(Reclaim.EndWriteback.class, "reclaim.end-writeback"),

@@ -48,7 +48,7 @@ class PinTest extends PathTest {
 
     @Test
     void theDeviceStoresToThePageWhereverItWasMoved() {
-        Scenario moved = PINNED.then(new Mremap(A, V0, 1, 1, V1)).then(new Mremap.Entry(A, Alloc.OK));
+        Scenario moved = PINNED.then(new Mremap(A, V0, 1, 1, V1)).then(new Mremap.MovePte(A, Alloc.OK));
         moved.shows(m -> m.mm(A).pins().at(V0), new PinnedPage(P0, true, false))
                 .then(DMA)
                 .reads(A, V1, 9);
@@ -126,7 +126,7 @@ class PinTest extends PathTest {
             rows.add(row(
                     new Pin(B, V0, write),
                     "B is being forked",
-                    OWNER.tagged(A, V1, P1).then(new Fork(A, B)).then(new Fork.Entry(A, Alloc.OK)),
+                    OWNER.tagged(A, V1, P1).then(new Fork(A, B)).then(new Fork.CopyPte(A, Alloc.OK)),
                     Rejection.MMAP_LOCKED));
             rows.add(row(new Pin(B, V0, write), "B exits", dying, Rejection.MMAP_LOCKED));
             rows.add(row(new Pin(A, V0, write), "swapped", OWNER.swapOut(A, V0, S0), Rejection.NOT_PRESENT));

@@ -39,7 +39,7 @@ class PmdTest extends PathTest {
     private static final Op REMAP = new Pmd.Remap(A, V0);
     private static final Op FREE = new Batch.Free(A, V0);
     private static final Op REUSE = new Pmd.Reuse(A, V0);
-    private static final Op ENTRY = new Fork.Entry(A, Alloc.OK);
+    private static final Op ENTRY = new Fork.CopyPte(A, Alloc.OK);
 
     private static final Scenario BOOT = Scenario.from(Machine.boot(
             new Bounds(3, 4, 4, 2, 2, 16, 16, Scenario.SYNC).withOrder(1).withOffsets(2)));
@@ -117,7 +117,7 @@ class PmdTest extends PathTest {
     void protectingAllOfItGivesEachPageItsFirstTagsInOneStep() {
         Scenario s = PLAIN.then(new Mprotect(A, V0, 2, Prot.RW, true));
         s.rejects(new Mprotect.ClearTags(A), Rejection.PMD_MAPPED);
-        Machine m = s.then(new Mprotect.Entry(A)).readsTag(A, V1, 0).machine();
+        Machine m = s.then(new Mprotect.ChangePte(A)).readsTag(A, V1, 0).machine();
         assertThat(m.page(P1).tagState()).isEqualTo(TagState.TAGGED);
         assertThat(m.mm(A).leafOf(V1)).isEqualTo(V0);
         assertThat(m.mm(A).call()).isNull();
@@ -141,7 +141,7 @@ class PmdTest extends PathTest {
 
     @Test
     void aMoveToAnAlignedPlaceKeepsItHugeAndAnotherDoesNot() {
-        Scenario moved = HUGE_PAGE.then(new Mremap(A, V0, 2, 2, V2)).then(new Mremap.Entry(A, Alloc.OK));
+        Scenario moved = HUGE_PAGE.then(new Mremap(A, V0, 2, 2, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).leaves().at(V2)).isEqualTo(HUGE);
         assertThat(moved.machine().mm(A).leafOf(V0)).isNull();
         moved.reads(A, V3, 4).readsTag(A, V3, 6).shows(m -> m.mm(A).call(), null);
@@ -247,7 +247,7 @@ class PmdTest extends PathTest {
         Scenario s = PLAIN.then(new Migrate.Isolate(P0))
                 .then(UNMAP)
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
-                .then(new Mprotect.Entry(A));
+                .then(new Mprotect.ChangePte(A));
         assertThat(s.machine().mm(A).migration(V1)).isEqualTo(new Pte.Migration(P1, Kind.READ_EXCLUSIVE, true));
         s.then(REMAP).readsTag(A, V1, 0).then(new Migrate.Finish(P0)).then(REUSE);
     }
@@ -314,7 +314,7 @@ class PmdTest extends PathTest {
                 .then(new Migrate.Isolate(P0))
                 .then(new Pmd.Unmap(B, V0))
                 .then(new Mprotect(B, V0, 2, Prot.RW, true))
-                .then(new Mprotect.Entry(B))
+                .then(new Mprotect.ChangePte(B))
                 .then(new Mprotect(A, V0, 2, Prot.RW, true))
                 .then(new Mprotect.ClearTags(A));
         List<Row> rows = new ArrayList<>(List.of(

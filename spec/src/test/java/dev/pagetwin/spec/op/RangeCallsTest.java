@@ -69,7 +69,7 @@ class RangeCallsTest extends PathTest {
         Machine m =
                 s.then(new Madvise(A, V0, 1, Advice.DONTNEED)).then(new Zap(A)).machine();
 
-        assertThat(m.mm(A).ghost().at(V0)).isEqualTo(m.nothingStored());
+        assertThat(m.mm(A).ghost().at(V0)).isEqualTo(m.zeroContent());
         assertThat(m.mm(A).ptes().has(V0)).isFalse();
     }
 
@@ -108,7 +108,7 @@ class RangeCallsTest extends PathTest {
         Scenario s = TWO.stg(A, V0, 7).swapOut(A, V0, S0).then(new MadviseFork(A, V0, 1, ForkAdvice.WIPEONFORK));
         Machine m = s.fork(A, B).then(new Fault(B, V0, true, P0)).machine();
 
-        assertThat(m.page(P0).tags()).isEqualTo(m.nothingStored().tags());
+        assertThat(m.page(P0).tags()).isEqualTo(m.zeroContent().tags());
         assertThat(m.users(S0)).isOne();
         assertThat(m.mm(B).vmas().at(V0).wipeOnFork()).isTrue();
     }

@@ -119,7 +119,7 @@ class ReclaimTest extends PathTest {
     void writebackOfWhatNobodyWantsTakesItOutOfTheSwapCacheInstead() {
         Machine m = zappedWhileLocked().then(WRITE).machine();
         assertThat(m.free(P0)).isTrue();
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.RETURNING));
+        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
     }
 
     @Test
@@ -174,7 +174,7 @@ class ReclaimTest extends PathTest {
     private static List<Row> addsAndIsolates() {
         Scenario cached = ISOLATED.putback(P0);
         Scenario held = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, false));
-        Scenario leaving = OWNER.then(new Swapoff());
+        Scenario inSwapoff = OWNER.then(new Swapoff());
         Scenario one = ISOLATED.putback(P0).tagged(A, V1, P1);
         return List.of(
                 row(ADD, "p0 is free", Scenario.boot(), Rejection.PAGE_FREE),
@@ -187,9 +187,9 @@ class ReclaimTest extends PathTest {
                         "a copy, and swapoff runs",
                         held.then(new Swapoff()),
                         Rejection.NOT_MAPPED),
-                row(ADD, "swapoff runs", leaving, Rejection.SWAP_NOT_ON),
-                row(ADD, "swap is off", leaving.then(new Swapoff.Finish()), Rejection.SWAP_NOT_ON),
-                row(new Reclaim.AddToSwap(P0, null), "swapoff runs", leaving, Rejection.SWAP_NOT_ON),
+                row(ADD, "swapoff runs", inSwapoff, Rejection.SWAP_NOT_ON),
+                row(ADD, "swap is off", inSwapoff.then(new Swapoff.Finish()), Rejection.SWAP_NOT_ON),
+                row(new Reclaim.AddToSwap(P0, null), "swapoff runs", inSwapoff, Rejection.SWAP_NOT_ON),
                 row(
                         new Reclaim.AddToSwap(P1, S0),
                         "s0 in use, and swapoff runs",

@@ -202,10 +202,10 @@ class ShmemTest extends PathTest {
 
     @Test
     void aHolePunchedInSwapFreesTheSlot() {
-        assertThat(SWAPPED.then(PUNCH).machine().slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(SWAPPED.then(PUNCH).machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         Machine ahead = AHEAD.then(PUNCH).machine();
         assertThat(ahead.free(P1)).isTrue();
-        assertThat(ahead.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(ahead.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
     }
 
     @Test
@@ -217,7 +217,7 @@ class ShmemTest extends PathTest {
 
     @Test
     void mremapMovesASharedVma() {
-        Scenario moved = OWNER.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.Entry(A, Alloc.OK));
+        Scenario moved = OWNER.then(new Mremap(A, V0, 1, 1, V2)).then(new Mremap.MovePte(A, Alloc.OK));
         assertThat(moved.machine().mm(A).vmas().at(V2)).isEqualTo(new Vma(Prot.RW, true, O0));
         moved.readsTag(A, V2, 6);
     }
@@ -227,7 +227,7 @@ class ShmemTest extends PathTest {
         Machine m = OWNER.then(new Mremap(A, V0, 1, 1, V2))
                 .then(ISOLATE)
                 .then(UNMAP)
-                .then(new Mremap.Entry(A, Alloc.OK))
+                .then(new Mremap.MovePte(A, Alloc.OK))
                 .machine();
         assertThat(m.mm(A).ptes().isEmpty()).isTrue();
         assertThat(m.mm(A).vmas().keys()).containsExactly(V2);
@@ -276,7 +276,8 @@ class ShmemTest extends PathTest {
                 .stg(A, V0, 6)
                 .then(ISOLATE)
                 .then(UNMAP);
-        assertThat(unmapped.then(WRITEPAGE).machine().slot(S0).due().tagged()).isTrue();
+        assertThat(unmapped.then(WRITEPAGE).machine().slot(S0).expected().tagged())
+                .isTrue();
         Machine kept = unmapped.fails(new Pageout.Writepage(P0, S0, Alloc.FAILS), Errno.ENOMEM)
                 .machine();
         assertThat(kept.file().resident(O0)).isEqualTo(P0);
@@ -481,7 +482,7 @@ class ShmemTest extends PathTest {
                 .then(UNMAP)
                 .then(WRITEPAGE)
                 .then(new Reclaim.Writeback(P0, Alloc.OK));
-        Scenario leaving = SWAPPED.then(new Swapoff());
+        Scenario inSwapoff = SWAPPED.then(new Swapoff());
         return List.of(
                 row(new Shmem.SwapIn(B), "no process B", BOOT, Rejection.NO_SUCH_MM),
                 row(SWAP_IN, "no fault", SWAPPED, Rejection.NO_SUCH_CALL),
@@ -496,10 +497,10 @@ class ShmemTest extends PathTest {
                 row(new SwapIn.Map(A), "the fault is on shared memory", found, Rejection.NO_SUCH_CALL),
                 row(new SwapIn.Read(A, P1, true), "the slot is the file's", looking, Rejection.NO_BYPASS),
                 row(new LargeSwapIn.Read(A, P1, 1, false), "the slot is the file's", looking, Rejection.FILE_BACKED),
-                row(UNUSE, "swap is on", AHEAD, Rejection.SWAP_NOT_LEAVING),
+                row(UNUSE, "swap is on", AHEAD, Rejection.NO_SWAPOFF_RUNNING),
                 row(UNUSE, "a page is there", OWNER.then(new Swapoff()), Rejection.NOT_SWAPPED),
                 row(UNUSE, "a hole", BOOT.then(new Swapoff()), Rejection.NOT_SWAPPED),
-                row(UNUSE, "nothing read yet", leaving, Rejection.NOT_CACHED),
+                row(UNUSE, "nothing read yet", inSwapoff, Rejection.NOT_CACHED),
                 row(UNUSE, "reclaim has the page", WRITTEN.then(new Swapoff()), Rejection.FOLIO_LOCKED),
                 row(UNUSE, "the device writes the page", writing.then(new Swapoff()), Rejection.UNDER_WRITEBACK));
     }

@@ -120,7 +120,7 @@ class StorageTest extends PathTest {
     void aPageWithoutTagsTakesNoStorage() {
         Machine m = BOOT.untagged(A, V0, P2).machine();
         assertThat(reserved(m, P2)).isFalse();
-        assertThat(m.withheld(P10)).isFalse();
+        assertThat(m.unavailableForData(P10)).isFalse();
     }
 
     @Test
@@ -387,8 +387,8 @@ class StorageTest extends PathTest {
     void theBlockIsGivenBackWithItsLastUser() {
         Scenario one = freed(BOOT.tagged(A, V0, P2).tagged(A, V1, P3), A, V0);
         assertThat(one.machine().users(P10)).containsExactly(P3);
-        assertThat(one.machine().withheld(P10)).isTrue();
-        freed(one, A, V1).shows(m -> m.withheld(P10), false).untagged(B, V0, P10);
+        assertThat(one.machine().unavailableForData(P10)).isTrue();
+        freed(one, A, V1).shows(m -> m.unavailableForData(P10), false).untagged(B, V0, P10);
     }
 
     @Test
@@ -407,7 +407,7 @@ class StorageTest extends PathTest {
         assertThat(s.readsTag(A, V0, 6).machine().users(P10)).containsExactly(P4, P5);
         s = freed(freed(s, A, V0), A, V2);
         assertThat(s.machine().users(P10)).containsExactly(P5);
-        assertThat(freed(s, A, V3).machine().withheld(P11)).isFalse();
+        assertThat(freed(s, A, V3).machine().unavailableForData(P11)).isFalse();
     }
 
     // ---- other paths

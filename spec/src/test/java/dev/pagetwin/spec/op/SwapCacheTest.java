@@ -39,15 +39,15 @@ class SwapCacheTest extends PathTest {
         Machine m = SWAPPED.then(AHEAD).machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));
-        assertThat(m.slot(S0).due().tags())
-                .isEqualTo(SWAPPED.machine().slot(S0).due().tags());
+        assertThat(m.slot(S0).expected().tags())
+                .isEqualTo(SWAPPED.machine().slot(S0).expected().tags());
     }
 
     @Test
     void freeSwapTakesThePageOutAndMakesItDirty() {
         Machine m = BACK.then(FREE).machine();
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withDirty(true));
-        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.RETURNING));
+        assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
     }
 
     @Test
@@ -98,7 +98,7 @@ class SwapCacheTest extends PathTest {
                 row(FREE, "not cached", OWNER, Rejection.NOT_CACHED),
                 row(FREE, "the device writes, and with users", writing, Rejection.UNDER_WRITEBACK),
                 row(FREE, "with users", half.putback(P0), Rejection.SLOT_HAS_USERS),
-                row(new FlushSlot(S0), "s0 is free", OWNER, Rejection.SLOT_NOT_RETURNING),
-                row(new FlushSlot(S0), "s0 is in use", SWAPPED, Rejection.SLOT_NOT_RETURNING));
+                row(new FlushSlot(S0), "s0 is free", OWNER, Rejection.NOT_IN_SLOT_CACHE),
+                row(new FlushSlot(S0), "s0 is in use", SWAPPED, Rejection.NOT_IN_SLOT_CACHE));
     }
 }

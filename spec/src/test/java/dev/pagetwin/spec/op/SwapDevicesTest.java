@@ -75,12 +75,12 @@ class SwapDevicesTest extends PathTest {
                         file,
                         Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM),
                 row(new Swapoff(SECOND), "the first is left", first, Rejection.SWAPOFF_RUNNING),
-                row(new Swapoff.Finish(SECOND), "the first is left", first, Rejection.SWAP_NOT_LEAVING),
-                row(new Unuse(A, V0), "the other device is left", second, Rejection.SWAP_NOT_LEAVING),
+                row(new Swapoff.Finish(SECOND), "the first is left", first, Rejection.NO_SWAPOFF_RUNNING),
+                row(new Unuse(A, V0), "the other device is left", second, Rejection.NO_SWAPOFF_RUNNING),
                 row(
                         new Shmem.Unuse(Offset.of(0)),
                         "the other device is left",
                         written.then(new Swapoff(SECOND)),
-                        Rejection.SWAP_NOT_LEAVING));
+                        Rejection.NO_SWAPOFF_RUNNING));
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class SwapInFreeTest extends PathTest {
     private static final Op SLOT = new SwapInFree.Slot(A);
-    private static final Op ENTRY = new SwapInFree.Entry(A);
+    private static final Op ENTRY = new SwapInFree.SetPte(A);
     private static final Scenario OWNER =
             Scenario.boot().tagged(A, V0, P0).store(A, V0, 5).stg(A, V0, 6);
     private static final Scenario LOOKED = OWNER.swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0));
@@ -31,7 +31,7 @@ class SwapInFreeTest extends PathTest {
     @Test
     void theSlotIsGivenBackBeforeTheEntryIsSet() {
         Machine m = GIVEN.machine();
-        assertThat(m.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(m.mappings(P1)).isZero();
         assertThat(m.references(P1)).as("the fault's").isEqualTo(1);
         assertThat(m.mmapLocked(A)).isTrue();
@@ -89,7 +89,7 @@ class SwapInFreeTest extends PathTest {
                 row(SLOT, "of a large folio", large, Rejection.LARGE),
                 row(SLOT, "the device is writing", writing, Rejection.UNDER_WRITEBACK),
                 row(SLOT, "B has the page", shared, Rejection.NOT_EXCLUSIVE),
-                row(new SwapInFree.Entry(B), "no process B", GIVEN, Rejection.NO_SUCH_MM),
+                row(new SwapInFree.SetPte(B), "no process B", GIVEN, Rejection.NO_SUCH_MM),
                 row(ENTRY, "the slot is still its own", READ, Rejection.NO_SUCH_CALL));
     }
 }

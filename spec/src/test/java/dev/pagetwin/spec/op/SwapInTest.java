@@ -50,7 +50,8 @@ class SwapInTest extends PathTest {
         Machine m = READ.machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));
-        assertThat(m.slot(S0).due()).isEqualTo(SWAPPED.machine().slot(S0).due().withData(0));
+        assertThat(m.slot(S0).expected())
+                .isEqualTo(SWAPPED.machine().slot(S0).expected().withData(0));
     }
 
     @Test
@@ -85,7 +86,7 @@ class SwapInTest extends PathTest {
     void mapAfterABypassFreesTheSlot() {
         Machine m = BYPASS.then(MAP).machine();
         assertThat(m.page(P1)).isEqualTo(OWNER.machine().page(P0));
-        assertThat(m.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW);
     }
 
@@ -117,7 +118,7 @@ class SwapInTest extends PathTest {
         Scenario gone = claimed.then(new Exit(B)).zapAll(B);
         assertThat(gone.machine().slot(S0).state()).isEqualTo(SlotState.IN_USE);
         gone.rejects(new Reclaim.AddToSwap(P0, S0), Rejection.SLOT_IN_USE);
-        assertThat(gone.fails(MAP, Errno.EAGAIN).machine().slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(gone.fails(MAP, Errno.EAGAIN).machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
     }
 
     /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault reads it past the cache. */

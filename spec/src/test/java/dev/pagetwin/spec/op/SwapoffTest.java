@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 class SwapoffTest extends PathTest {
     private static final Scenario OWNER = owner(Scenario.SYNC);
     private static final Scenario SWAPPED = OWNER.swapOut(A, V0, S0);
-    private static final Scenario LEAVING = SWAPPED.then(new Swapoff());
-    private static final Scenario AHEAD = LEAVING.then(new Readahead(S0, P1));
+    private static final Scenario IN_SWAPOFF = SWAPPED.then(new Swapoff());
+    private static final Scenario AHEAD = IN_SWAPOFF.then(new Readahead(S0, P1));
     private static final Op UNUSE = new Unuse(A, V0);
     private static final Op FINISH = new Swapoff.Finish();
     private static final Op INTERRUPT = new Swapoff.Interrupt();
@@ -43,17 +43,17 @@ class SwapoffTest extends PathTest {
     @Test
     void swapoffDrainsTheReturnCache() {
         Scenario returning = SWAPPED.swapIn(A, V0, P0).then(new FreeSwap(P0));
-        assertThat(returning.machine().slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(returning.machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
 
         Machine m = returning.then(new Swapoff()).machine();
-        assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.LEAVING);
+        assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.IN_SWAPOFF);
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2));
     }
 
     @Test
     void swapoffLeavesWhatIsInUse() {
-        assertThat(LEAVING.machine())
-                .isEqualTo(SWAPPED.machine().withDeviceState(SwapDeviceId.FIRST, SwapDeviceState.LEAVING));
+        assertThat(IN_SWAPOFF.machine())
+                .isEqualTo(SWAPPED.machine().withDeviceState(SwapDeviceId.FIRST, SwapDeviceState.IN_SWAPOFF));
     }
 
     @Test
@@ -90,7 +90,7 @@ class SwapoffTest extends PathTest {
 
     @Test
     void interruptTurnsTheDeviceOnAgainWithWhatIsLeft() {
-        Machine m = LEAVING.fails(INTERRUPT, Errno.EINTR).machine();
+        Machine m = IN_SWAPOFF.fails(INTERRUPT, Errno.EINTR).machine();
         assertThat(m).isEqualTo(SWAPPED.machine());
     }
 
@@ -105,14 +105,14 @@ class SwapoffTest extends PathTest {
         List<Row> rows = new ArrayList<>(unuses());
         Scenario off = OWNER.then(new Swapoff()).then(FINISH);
         rows.add(row(new Swapon(), "on", OWNER, Rejection.SWAP_NOT_OFF));
-        rows.add(row(new Swapon(), "swapoff runs", LEAVING, Rejection.SWAP_NOT_OFF));
+        rows.add(row(new Swapon(), "swapoff runs", IN_SWAPOFF, Rejection.SWAP_NOT_OFF));
         rows.add(row(new Swapoff(), "off", off, Rejection.SWAP_NOT_ON));
-        rows.add(row(new Swapoff(), "swapoff runs", LEAVING, Rejection.SWAP_NOT_ON));
-        rows.add(row(FINISH, "on, and in use", SWAPPED, Rejection.SWAP_NOT_LEAVING));
-        rows.add(row(FINISH, "off", off, Rejection.SWAP_NOT_LEAVING));
-        rows.add(row(FINISH, "a slot has users", LEAVING, Rejection.SLOT_IN_USE));
+        rows.add(row(new Swapoff(), "swapoff runs", IN_SWAPOFF, Rejection.SWAP_NOT_ON));
+        rows.add(row(FINISH, "on, and in use", SWAPPED, Rejection.NO_SWAPOFF_RUNNING));
+        rows.add(row(FINISH, "off", off, Rejection.NO_SWAPOFF_RUNNING));
+        rows.add(row(FINISH, "a slot has users", IN_SWAPOFF, Rejection.SLOT_IN_USE));
         rows.add(row(FINISH, "a page is still cached", AHEAD.then(UNUSE), Rejection.SLOT_IN_USE));
-        rows.add(row(INTERRUPT, "on", OWNER, Rejection.SWAP_NOT_LEAVING));
+        rows.add(row(INTERRUPT, "on", OWNER, Rejection.NO_SWAPOFF_RUNNING));
         return rows;
     }
 
@@ -133,15 +133,15 @@ class SwapoffTest extends PathTest {
                 .then(new Mprotect.ClearTags(B))
                 .then(new Swapoff());
         return List.of(
-                row(UNUSE, "swap is on", SWAPPED, Rejection.SWAP_NOT_LEAVING),
-                row(new Unuse(B, V0), "swap is on, and no process B", SWAPPED, Rejection.SWAP_NOT_LEAVING),
-                row(new Unuse(B, V0), "no process B", LEAVING, Rejection.NO_SUCH_MM),
+                row(UNUSE, "swap is on", SWAPPED, Rejection.NO_SWAPOFF_RUNNING),
+                row(new Unuse(B, V0), "swap is on, and no process B", SWAPPED, Rejection.NO_SWAPOFF_RUNNING),
+                row(new Unuse(B, V0), "no process B", IN_SWAPOFF, Rejection.NO_SUCH_MM),
                 row(UNUSE, "A forks", AHEAD.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(new Unuse(B, V0), "B is being forked", AHEAD.then(new Fork(A, B)), Rejection.MMAP_LOCKED),
                 row(UNUSE, "A unmaps", AHEAD.then(new Munmap(A, V0, 1)), Rejection.MMAP_LOCKED),
                 row(UNUSE, "present", OWNER.then(new Swapoff()), Rejection.NOT_SWAPPED),
                 row(UNUSE, "nothing mapped", Scenario.boot().then(new Swapoff()), Rejection.NOT_SWAPPED),
-                row(UNUSE, "not read yet", LEAVING, Rejection.NOT_CACHED),
+                row(UNUSE, "not read yet", IN_SWAPOFF, Rejection.NOT_CACHED),
                 row(UNUSE, "reclaim has isolated the page", isolated, Rejection.FOLIO_LOCKED),
                 row(UNUSE, "the device writes", writing, Rejection.UNDER_WRITEBACK),
                 row(UNUSE, "B clears the page, and reclaim has isolated it", clearing, Rejection.FOLIO_LOCKED),

@@ -34,7 +34,7 @@ class UnshareTest extends PathTest {
     void thePageOfOneOwnerIsExclusiveAndItsEntryStays() {
         Machine m = LEFT.addToSwap(P0, S0).putback(P0).then(REUSE).machine();
         assertThat(m.page(P0).exclusive()).isTrue();
-        assertThat(m.slot(S0).state()).isEqualTo(SlotState.RETURNING);
+        assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(m.mm(A).presentAt(V0)).isEqualTo(LEFT.machine().mm(A).presentAt(V0));
     }
 

@@ -82,7 +82,7 @@ class ZeroPageTest extends PathTest {
         closed.rejects(new Load(A, V0), Rejection.NOT_ACCESSIBLE);
         Scenario tagged = closed.then(new Mprotect(A, V0, 1, Prot.RW, true))
                 .rejects(new Mprotect.ClearTags(A), Rejection.NOT_PRESENT)
-                .then(new Mprotect.Entry(A));
+                .then(new Mprotect.ChangePte(A));
         assertThat(tagged.readsTag(A, V0, 0).machine().mm(A).zero(V0)).isEqualTo(new Pte.Zero(true, true));
     }
 
@@ -95,7 +95,7 @@ class ZeroPageTest extends PathTest {
         assertThat(gone.mm(A).ptes().isEmpty()).isTrue();
         Machine moved = zero(true)
                 .then(new Mremap(A, V0, 1, 1, V1))
-                .then(new Mremap.Entry(A, Alloc.OK))
+                .then(new Mremap.MovePte(A, Alloc.OK))
                 .machine();
         assertThat(moved.mm(A).zero(V1)).isEqualTo(new Pte.Zero(true, true));
     }

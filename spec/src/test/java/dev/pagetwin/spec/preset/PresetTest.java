@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestFactory;
 
 class PresetTest {
     /** With more there are millions of ways to call mremap, and what is frozen is taken away as everywhere. */
-    private static final int MOST_VAS = 20;
+    private static final int MAX_VAS = 20;
 
     private static Stream<DynamicTest> each(Consumer<Preset> check) {
         return each(Presets.ALL, check);
@@ -76,7 +76,7 @@ class PresetTest {
     @TestFactory
     Stream<DynamicTest> theAlphabetIsEverythingThatIsNotFrozen() {
         return each(
-                Presets.ALL.stream().filter(p -> p.bounds().vas() <= MOST_VAS).toList(), preset -> {
+                Presets.ALL.stream().filter(p -> p.bounds().vas() <= MAX_VAS).toList(), preset -> {
                     List<List<Op>> alphabet = preset.alphabet();
                     assertThat(alphabet).hasSameSizeAs(Ops.KINDS);
                     for (int i = 0; i < alphabet.size(); i++) {

@@ -111,10 +111,10 @@ final class CallMapping {
 
     /** A failed fork is a child that exits. A failed mremap moves back the pages that it has moved. */
     static void undo(Op op, Machine m, List<Call> pending) {
-        MmId parent = op instanceof Fork.Entry o ? o.mm() : op instanceof ForkCopy o ? o.mm() : null;
+        MmId parent = op instanceof Fork.CopyPte o ? o.mm() : op instanceof ForkCopy o ? o.mm() : null;
         if (parent != null) {
             pending.addAll(exit(m, m.call(parent, Forking.class).child()));
-        } else if (op instanceof Mremap.Entry o) {
+        } else if (op instanceof Mremap.MovePte o) {
             Moving move = m.call(o.mm(), Moving.class);
             for (Call page : pages(move(o.mm(), move))) {
                 if (!pending.remove(page)) {
@@ -127,7 +127,10 @@ final class CallMapping {
         }
     }
 
-    /** fork takes effect at its start. A write to a page that it has yet to copy comes before it, so the child gets it too. */
+    /**
+     * fork takes effect at its start. A write to a page that it has yet to copy comes before it, so the child gets it
+     * too.
+     */
     private static List<Call> write(Machine m, Call call) {
         Mm mm = m.mm(MmId.of(call.mm()));
         return mm.call() instanceof Forking fork

@@ -167,7 +167,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
     /** From the page frame or swap slot. The machine's one data value stands in granule 0. */
     private Content content(MmId id, Va va, Vma vma) {
         Mm mm = machine.mm(id);
-        Pfn frame = mm.migration(va) == null ? mm.page(va) : machine.broughtBack(mm.page(va));
+        Pfn frame = mm.migration(va) == null ? mm.page(va) : machine.migrationTarget(mm.page(va));
         SlotId slot = mm.swap(va) == null ? null : mm.swap(va).slot();
         if (mm.call() instanceof Installing fault && fault.va().equals(va)) {
             frame = fault.page();
@@ -176,7 +176,7 @@ record Refinement(Machine machine, Oracle oracle, List<Call> pending) {
             slot = machine.file().swapped(Offset.of(vma.offset()));
         }
         frame = slot == null ? frame : machine.cachedAt(slot);
-        var saved = slot == null ? machine.blank() : machine.slot(slot).due();
+        var saved = slot == null ? machine.blank() : machine.slot(slot).expected();
         var page = frame == null ? saved : machine.page(frame);
         Tags tags = (page.tagged() ? page : saved).tags();
         return Content.ZERO

@@ -111,8 +111,8 @@ class RefinementTest {
                 (op, before) -> {
                     Machine m = op.step(before).machine();
                     Slot slot = m.slot(SlotId.of(0));
-                    return Outcome.ok(
-                            m.withSlot(SlotId.of(0), slot.withDue(slot.due().withoutTags(TagState.UNTAGGED))));
+                    return Outcome.ok(m.withSlot(
+                            SlotId.of(0), slot.withExpected(slot.expected().withoutTags(TagState.UNTAGGED))));
                 },
                 "read tag 0");
     }

@@ -38,10 +38,10 @@ import picocli.CommandLine.Option;
         })
 final class CheckCommand extends Command {
     @ArgGroup
-    private BudgetOptions effort = new BudgetOptions();
+    private BudgetOptions budgetOptions = new BudgetOptions();
 
     @Mixin
-    private SeedOptions chance = new SeedOptions();
+    private SeedOptions seedOptions = new SeedOptions();
 
     @Option(
             names = "--preset",
@@ -105,9 +105,9 @@ final class CheckCommand extends Command {
             Output.checkWritable(resume);
         }
         // A fixed default would publish a way to trigger whatever it finds in released kernels.
-        long seed = chance.seedOr(kernel ? new SplittableRandom().nextInt(1_000_000) : 0);
-        return reports.run(this, effort.budget(), seed, threads, out, context -> {
-            try (@Nullable Cluster cluster = kernel ? engine.connect() : engine.connect(effort)) {
+        long seed = seedOptions.seedOr(kernel ? new SplittableRandom().nextInt(1_000_000) : 0);
+        return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
+            try (@Nullable Cluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
                 RandomCheck.Settings settings =
                         new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
                 return (kernel

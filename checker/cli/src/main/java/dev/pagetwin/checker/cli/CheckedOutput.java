@@ -39,7 +39,7 @@ final class CheckedOutput extends OutputStream {
 
     /** The write error, or null. */
     @Nullable
-    String fault() {
+    String writeError() {
         IOException first = failed;
         if (first == null
                 || String.valueOf(first.getMessage()).toLowerCase(Locale.ROOT).contains("broken pipe")) {

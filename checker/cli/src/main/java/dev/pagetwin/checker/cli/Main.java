@@ -37,12 +37,12 @@ public final class Main {
         interrupt.listen();
         CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
         int code = run(commands, writer(results), err, interrupt, args);
-        String fault = results.fault();
-        if (fault != null) {
-            err.println("pagetwin: " + fault);
+        String writeError = results.writeError();
+        if (writeError != null) {
+            err.println("pagetwin: " + writeError);
             err.flush();
         }
-        System.exit(fault == null ? code : ExitCode.BAD_INPUT);
+        System.exit(writeError == null ? code : ExitCode.BAD_INPUT);
     }
 
     private static PrintWriter writer(OutputStream to) {
@@ -77,13 +77,13 @@ public final class Main {
 
     private static int badUsage(ParameterException e) {
         CommandLine command = e.getCommandLine();
-        String said = said(e);
+        String said = usageError(e);
         String name = command.getCommandSpec().qualifiedName();
         command.getErr().println(Output.oneLine(name + ": " + said + "; see " + name + " --help"));
         return ExitCode.BAD_INPUT;
     }
 
-    private static String said(ParameterException e) {
+    private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
             boolean command = e.getCommandLine().getParent() == null && !u.isUnknownOption();
             List<String> alike = u.getSuggestions();

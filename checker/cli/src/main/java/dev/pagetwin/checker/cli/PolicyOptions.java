@@ -78,7 +78,7 @@ final class PolicyOptions {
     }
 
     Size size() {
-        Size usual = Size.USUAL;
+        Size usual = Size.DEFAULT;
         try {
             return new Size(
                     or(pages, usual.pages()),

@@ -76,17 +76,17 @@ final class ReviewCommand extends Command {
         }
         Review found = Review.named(name);
         if (found == null) {
-            List<String> known = Names.postings();
+            List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", name, "one of " + String.join(", ", known), known, "help review");
         }
         Review review = posted ? found.withoutOthers() : found;
         if (out != null) {
             Output.checkWritable(out);
         }
-        heed();
+        pollsStop();
         ReviewReport report = report(review);
-        report.posting().forEach(this::write);
-        return told(report::json, report::lines, report.sentence(), report.verdict());
+        report.series().forEach(this::write);
+        return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }
 
     private int tagStorage() {
@@ -98,20 +98,20 @@ final class ReviewCommand extends Command {
             return policies();
         }
         TagStorageReport report = new TagStorageReport(BlockReservation.questions(), BlockReservation.grid());
-        return told(report::json, report::lines, report.sentence(), report.verdict());
+        return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }
 
     private int policies() {
-        heed();
+        pollsStop();
         PoliciesReport report;
-        try (ProgressReporter meter = meter("review")) {
-            report = new PoliciesReport(Comparison.of(policies.size(), policies.seed(), meter::at, stop()));
+        try (ProgressReporter reporter = progressReporter("review")) {
+            report = new PoliciesReport(Comparison.of(policies.size(), policies.seed(), reporter::at, stop()));
         }
-        return told(report::json, report::lines, report.sentence(), report.verdict());
+        return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }
 
     /** Prints the report as JSON or text and returns the exit code. */
-    private int told(
+    private int printReport(
             Supplier<JsonObject> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
         if (json) {
             print(document.get());
@@ -126,8 +126,8 @@ final class ReviewCommand extends Command {
     }
 
     private ReviewReport report(Review review) {
-        try (ProgressReporter meter = meter("review")) {
-            Answers answers = new Answers(question -> explored(question, meter), stop());
+        try (ProgressReporter reporter = progressReporter("review")) {
+            Answers answers = new Answers(question -> explored(question, reporter), stop());
             List<List<Answer>> others = new ArrayList<>();
             for (Design design : review.others()) {
                 others.add(answers.other(review, design));
@@ -136,16 +136,17 @@ final class ReviewCommand extends Command {
             for (Design design : review.proposals()) {
                 proposals.add(answers.asked(review, design));
             }
-            List<Answer> posting = answers.asked(review, review.posting());
-            return new ReviewReport(review, posting, proposals, others, stop().requested());
+            List<Answer> series = answers.asked(review, review.series());
+            return new ReviewReport(review, series, proposals, others, stop().requested());
         }
     }
 
-    private ExplorationResult explored(Question question, ProgressReporter meter) {
+    private ExplorationResult explored(Question question, ProgressReporter reporter) {
         String name = question.preset().name();
         try {
-            Options options =
-                    Options.defaults().withStop(stop()).withObserver(progress -> Explorer.show(name, progress, meter));
+            Options options = Options.defaults()
+                    .withStop(stop())
+                    .withObserver(progress -> Explorer.show(name, progress, reporter));
             return Exploration.of(question, options);
         } catch (IOException e) {
             throw new BadInput("review: cannot continue, " + Output.reason(e));

@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 
 /** Threads, memory and checkpoints of an exhaustive search. */
 final class SearchOptions {
-    private static final int USUAL_WORKERS = 2;
-    private static final Duration USUAL_EVERY = Duration.ofSeconds(10);
+    private static final int DEFAULT_WORKERS = 2;
+    private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
     @Option(
             names = "--threads",
@@ -56,7 +56,7 @@ final class SearchOptions {
 
     private int workers() {
         Integer given = workers;
-        return given == null ? USUAL_WORKERS : given;
+        return given == null ? DEFAULT_WORKERS : given;
     }
 
     /** The cluster to explore on, or null for this process. */
@@ -73,7 +73,7 @@ final class SearchOptions {
             }
         }
         Duration between = every;
-        return engine.connect(checkpoint, between == null ? USUAL_EVERY : between);
+        return engine.connect(checkpoint, between == null ? DEFAULT_INTERVAL : between);
     }
 
     private Options options(String directory) {

@@ -112,8 +112,8 @@ final class SetupCommand extends Command {
             throw new BadInput("--tree " + sources + ": exists, expected the name of a new directory");
         }
         List<String> wanted = kernels.isEmpty() ? List.of("6.1", "6.12", "newest") : kernels;
-        try (ProgressReporter meter = meter("setup")) {
-            Consumer<String> doing = what -> meter.at(what, 0, 0);
+        try (ProgressReporter progress = progressReporter("setup")) {
+            Consumer<String> doing = what -> progress.at(what, 0, 0);
             Setup setup = sandbox.apply(new Setup(choice.cache(), mirror.mirror(), this::say, doing, stop()));
             (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
             if (sources != null) {

@@ -124,18 +124,18 @@ final class ShowCommand extends Command {
         String source = program == null ? "" : source(read);
         Design design = DesignTarget.designOf(cex, choice.selected());
         // Without the design, what it did is what the file says, beside the specification.
-        RecordedRun film = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
-        write(html, () -> CexPage.of(CexReportData.of(cex, film)));
-        write(itf, () -> Json.text(Itf.of(cex, film)) + "\n");
-        write(dot, () -> StateGraph.of(cex, film).dot());
-        write(svg, () -> StateGraph.of(cex, film).drawing());
+        RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
+        write(html, () -> CexPage.of(CexReportData.of(cex, recording)));
+        write(itf, () -> Json.text(Itf.of(cex, recording)) + "\n");
+        write(dot, () -> StateGraph.of(cex, recording).dot());
+        write(svg, () -> StateGraph.of(cex, recording).drawing());
         write(program, () -> source);
         if (json) {
             print(CexJson.of(cex));
         } else if (root().quiet() && !files) {
             out().println(Output.oneLine(cex.id() + " " + cex.divergence().summary()));
         } else if (!files) {
-            print(CexText.lines(cex, film, paint()));
+            print(CexText.lines(cex, recording, paint()));
             if (design == null) {
                 out().println();
                 print(Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknown(cex)));

@@ -74,7 +74,7 @@ class CommandsTest {
         assertThat(ran.out()).contains("bugs caught   3 of " + SeededBugs.ALL.size() + ", by 3 of 3 counterexamples");
         assertThat(ran.out().replaceAll("\\s+", " "))
                 .contains("INCONCLUSIVE: ", "bugs without a counterexample: ")
-                .doesNotContain("fork.entry");
+                .doesNotContain("fork.copy-pte");
         assertThat(temp).isEmptyDirectory();
     }
 

@@ -36,7 +36,8 @@ class ExploreCommandTest {
         assertThat(json.get("verdict").getAsString()).isEqualTo("pass");
         assertThat(json.get("subject").getAsString()).isEqualTo("the specification alone, symmetry off, 2 threads");
         assertThat(json.get("divergence").isJsonNull()).isTrue();
-        assertThat(json.getAsJsonObject("census").has("rejected exit last-mm")).isTrue();
+        assertThat(json.getAsJsonObject("coverageCounts").has("rejected exit last-mm"))
+                .isTrue();
     }
 
     @Test

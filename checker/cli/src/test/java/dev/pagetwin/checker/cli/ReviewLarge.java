@@ -18,8 +18,8 @@ class ReviewLarge {
 
     @ParameterizedTest
     @ValueSource(strings = {"adi", "mte-2020", "contpte"})
-    void theDesignsBesideThePostingHoldInEveryStateOfEachPreset(String posting) throws Exception {
-        assertThat(ReviewCommandTest.answered(posting, temp).getAsJsonArray("others"))
+    void theDesignsBesideThePostingHoldInEveryStateOfEachPreset(String series) throws Exception {
+        assertThat(ReviewCommandTest.answered(series, temp).getAsJsonArray("others"))
                 .isNotEmpty();
     }
 

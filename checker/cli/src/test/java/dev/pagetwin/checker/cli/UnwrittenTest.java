@@ -49,12 +49,12 @@ class UnwrittenTest {
 
     @Test
     void aReaderThatLeavesIsNoFault() {
-        assertThat(printed("Broken pipe").fault()).isNull();
+        assertThat(printed("Broken pipe").writeError()).isNull();
     }
 
     @Test
     void aFullDiskIsOne() {
-        assertThat(printed("No space left on device").fault())
+        assertThat(printed("No space left on device").writeError())
                 .isEqualTo("the results cannot be printed, no space left on device");
     }
 

@@ -65,13 +65,13 @@ class HostileCheckpointTest {
 
     @Test
     void aLengthIsRefusedBeforeThereIsRoomMadeForIt() throws IOException {
-        List<Long> lengths = new ArrayList<>(List.of(-1L, FrontierReader.MOST + 1L, 1L << 32, Long.MAX_VALUE));
+        List<Long> lengths = new ArrayList<>(List.of(-1L, FrontierReader.MAX + 1L, 1L << 32, Long.MAX_VALUE));
         for (long length : lengths) {
             assertThatThrownBy(() -> restored(length))
                     .isInstanceOf(CheckpointException.class)
-                    .hasMessage("the frontier has a state of " + length + " words, at most " + FrontierReader.MOST);
+                    .hasMessage("the frontier has a state of " + length + " words, at most " + FrontierReader.MAX);
         }
-        assertThatThrownBy(() -> restored(FrontierReader.MOST)).isInstanceOf(EOFException.class);
+        assertThatThrownBy(() -> restored(FrontierReader.MAX)).isInstanceOf(EOFException.class);
     }
 
     @TempDir

@@ -19,7 +19,7 @@ public final class Corpus {
     private static final Path DIRECTORY =
             Path.of(System.getProperty("pagetwin.root", ".."), "checker", "cli", "src", "test", "resources", "fuzz");
     private static final String ENDING = ".txt";
-    private static final int MOST = 60;
+    private static final int MAX = 60;
     private static final int DIGITS = 12;
 
     private Corpus() {}
@@ -79,7 +79,7 @@ public final class Corpus {
         List<Path> smallest = files(from).stream()
                 .sorted(Comparator.comparingLong((Path file) -> file.toFile().length())
                         .thenComparing(file -> file))
-                .limit(MOST)
+                .limit(MAX)
                 .toList();
         for (Path file : smallest) {
             write(target, "", Files.readAllBytes(file));

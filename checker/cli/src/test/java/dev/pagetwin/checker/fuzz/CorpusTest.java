@@ -97,7 +97,7 @@ class CorpusTest {
 
         @Override
         public boolean take(byte[] input) {
-            long[] held = new long[(int) (Guard.MOST_BYTES / Long.BYTES) * input[0]];
+            long[] held = new long[(int) (Guard.MAX_BYTES / Long.BYTES) * input[0]];
             return held.length > 0;
         }
     }

@@ -7,10 +7,10 @@ import java.util.Locale;
 /** Hands inputs to a target, and holds it to what no input may cost. Counts what came of them. */
 final class Guard {
     /** The most time of the processor that an input may take: all of them are small. */
-    static final long MOST_MILLIS = 2_000;
+    static final long MAX_MILLIS = 2_000;
 
     /** The most that may be allocated for an input, whether or not it is garbage soon after. */
-    static final long MOST_BYTES = 1L << 29;
+    static final long MAX_BYTES = 1L << 29;
 
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -37,11 +37,11 @@ final class Guard {
         slowest = Math.max(slowest, nanos);
         hungriest = Math.max(hungriest, bytes);
         largest = Math.max(largest, input.length);
-        if (nanos > MOST_MILLIS * 1_000_000) {
-            throw new AssertionError("an input took " + nanos / 1_000_000 + " ms, at most " + MOST_MILLIS);
+        if (nanos > MAX_MILLIS * 1_000_000) {
+            throw new AssertionError("an input took " + nanos / 1_000_000 + " ms, at most " + MAX_MILLIS);
         }
-        if (bytes > MOST_BYTES) {
-            throw new AssertionError("an input took " + bytes + " bytes of memory, at most " + MOST_BYTES);
+        if (bytes > MAX_BYTES) {
+            throw new AssertionError("an input took " + bytes + " bytes of memory, at most " + MAX_BYTES);
         }
         return taken;
     }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.fuzz;
 
 /** What every error and every finding has to be: one line that a terminal can be shown. */
 public final class OneLine {
-    private static final int MOST = 2_000;
+    private static final int MAX = 2_000;
 
     private OneLine() {}
 
@@ -11,7 +11,7 @@ public final class OneLine {
         if (message == null || message.isBlank()) {
             throw new AssertionError("a message that says nothing");
         }
-        if (message.length() > MOST) {
+        if (message.length() > MAX) {
             throw new AssertionError("a message of " + message.length() + " characters: " + message.substring(0, 200));
         }
         message.codePoints().forEach(c -> {

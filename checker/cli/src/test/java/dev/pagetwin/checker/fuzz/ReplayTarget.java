@@ -19,9 +19,9 @@ import java.util.List;
 /** Replaying and shrinking whatever the parser reads, as the commands do it. */
 final class ReplayTarget implements Target {
     /** What is harmless in a command, with seconds to spare, would keep a fuzzer from its next input. */
-    private static final long MOST = 2_000_000;
+    private static final long MAX = 2_000_000;
 
-    private static final int MOST_SHRUNK = 3;
+    private static final int MAX_SHRUNK = 3;
 
     private final Replay replay = new Replay(Twin::run);
 
@@ -45,14 +45,14 @@ final class ReplayTarget implements Target {
         byte[] mended = Mended.of(input);
         Counterexample cex = CexTarget.parsed(mended);
         Design design = cex == null ? null : Stage.design(cex);
-        if (design == null || ReplayCost.replay(cex) > MOST) {
+        if (design == null || ReplayCost.replay(cex) > MAX) {
             return false;
         }
         CexFile file = new CexFile("some/file.cex", new String(mended, StandardCharsets.UTF_8), cex);
         replay.findings(file, design, Designs.reference()).forEach(OneLine::check);
         Divergence found =
                 Twin.run(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
-        if (cex.steps().size() <= MOST_SHRUNK
+        if (cex.steps().size() <= MAX_SHRUNK
                 && FailureIdentity.of(cex.divergence()).keeps(found)) {
             Counterexample shrunk = Hunt.shrunk(cex, design, Stop.NEVER);
             if (shrunk.steps().size() > cex.steps().size()) {

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Everything that is written of a counterexample: every format is well-formed, whatever the file says. */
 final class ShowTarget implements Target {
-    private static final long MOST = 150;
+    private static final long MAX = 150;
 
     @Override
     public String name() {
@@ -43,7 +43,7 @@ final class ShowTarget implements Target {
     }
 
     private static boolean isSmall(@Nullable Counterexample cex) {
-        return cex != null && ReplayCost.film(cex) <= MOST;
+        return cex != null && ReplayCost.recording(cex) <= MAX;
     }
 
     @Override
@@ -53,19 +53,19 @@ final class ShowTarget implements Target {
         if (design == null || !isSmall(cex)) {
             return false;
         }
-        RecordedRun film = RecordedRun.of(cex, design);
+        RecordedRun recording = RecordedRun.of(cex, design);
         // One of them for each input, so that there is time for four times as many.
         switch (Arrays.hashCode(input) & 3) {
-            case 0 -> text(cex, film);
-            case 1 -> graph(StateGraph.of(cex, film));
-            case 2 -> documents(cex, film);
-            default -> WellFormed.page(CexPage.of(CexReportData.of(cex, film)), cex.title());
+            case 0 -> text(cex, recording);
+            case 1 -> graph(StateGraph.of(cex, recording));
+            case 2 -> documents(cex, recording);
+            default -> WellFormed.page(CexPage.of(CexReportData.of(cex, recording)), cex.title());
         }
         return true;
     }
 
-    private static void text(Counterexample cex, RecordedRun film) {
-        CexText.lines(cex, film, Colours.PLAIN).forEach(line -> {
+    private static void text(Counterexample cex, RecordedRun recording) {
+        CexText.lines(cex, recording, Colours.PLAIN).forEach(line -> {
             if (!line.isBlank()) {
                 OneLine.check(line);
             }
@@ -77,8 +77,8 @@ final class ShowTarget implements Target {
         WellFormed.dot(graph.dot());
     }
 
-    private static void documents(Counterexample cex, RecordedRun film) {
-        WellFormed.json(Json.text(Itf.of(cex, film)));
+    private static void documents(Counterexample cex, RecordedRun recording) {
+        WellFormed.json(Json.text(Itf.of(cex, recording)));
         WellFormed.json(Json.text(CexJson.of(cex)));
         WellFormed.json(Json.text(Sarif.of(
                 "pagetwin replay",

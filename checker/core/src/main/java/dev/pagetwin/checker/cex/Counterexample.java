@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param compare the comparison mode
  * @param minimal the length and minimality guarantee
  * @param source the search that found it
- * @param story the description, by line; the first must not be blank, and long ones are rewrapped
+ * @param description the description, by line; the first must not be blank, and long ones are rewrapped
  * @param steps the steps, with the specification's results
  * @param divergence the failure at the last step; its text is sanitised for the file format
  * @param end the user-visible effect, or null if none is known
@@ -42,7 +42,7 @@ public record Counterexample(
         Compare compare,
         Minimal minimal,
         String source,
-        List<String> story,
+        List<String> description,
         List<Step> steps,
         Divergence divergence,
         @Nullable End end,
@@ -99,14 +99,14 @@ public record Counterexample(
         check("preset", preset, Texts.isName(preset));
         check("source", source, Texts.isText(source, Texts.VALUE));
         check("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
-        story = Texts.story(List.copyOf(story));
-        check("story", "", !story.isEmpty() && !story.get(0).isBlank());
-        story.forEach(line -> check("story", line, Texts.isStory(line, Texts.STORY)));
+        description = Texts.description(List.copyOf(description));
+        check("description", "", !description.isEmpty() && !description.get(0).isBlank());
+        description.forEach(line -> check("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
         steps = List.copyOf(steps);
         check("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
         check("steps", steps.toString(), StepReader.reads(bounds, steps));
         if (end != null) {
-            check("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.STORY));
+            check("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
             check("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
         }
         divergence = Texts.clean(divergence);
@@ -144,7 +144,7 @@ public record Counterexample(
         if (divergence == null) {
             throw new IllegalArgumentException("the run did not diverge");
         }
-        List<String> story = List.of("Found by search.");
+        List<String> description = List.of("Found by search.");
         return new Counterexample(
                 id,
                 title(Texts.clean(divergence)),
@@ -155,7 +155,7 @@ public record Counterexample(
                 compare,
                 minimal,
                 source,
-                story,
+                description,
                 steps(run),
                 divergence,
                 null,
@@ -195,7 +195,7 @@ public record Counterexample(
                 compare,
                 minimal,
                 source,
-                story,
+                description,
                 steps,
                 divergence,
                 end,
@@ -212,11 +212,24 @@ public record Counterexample(
     /** A copy with this user-visible effect. */
     public Counterexample withEnd(@Nullable End value) {
         return new Counterexample(
-                id, title, design, bug, preset, bounds, compare, minimal, source, story, steps, divergence, value, why);
+                id,
+                title,
+                design,
+                bug,
+                preset,
+                bounds,
+                compare,
+                minimal,
+                source,
+                description,
+                steps,
+                divergence,
+                value,
+                why);
     }
 
     /** A copy with this description and root cause. */
-    public Counterexample told(List<String> newStory, String newWhy) {
+    public Counterexample withDescription(List<String> newDescription, String newWhy) {
         return new Counterexample(
                 id,
                 title,
@@ -227,7 +240,7 @@ public record Counterexample(
                 compare,
                 minimal,
                 source,
-                newStory,
+                newDescription,
                 steps,
                 divergence,
                 end,
@@ -237,19 +250,58 @@ public record Counterexample(
     /** A copy for this seeded bug, or for the unmodified design if null. */
     public Counterexample withBug(@Nullable String value) {
         return new Counterexample(
-                id, title, design, value, preset, bounds, compare, minimal, source, story, steps, divergence, end, why);
+                id,
+                title,
+                design,
+                value,
+                preset,
+                bounds,
+                compare,
+                minimal,
+                source,
+                description,
+                steps,
+                divergence,
+                end,
+                why);
     }
 
     /** A copy with this minimality guarantee. */
     public Counterexample withMinimal(Minimal value) {
         return new Counterexample(
-                id, title, design, bug, preset, bounds, compare, value, source, story, steps, divergence, end, why);
+                id,
+                title,
+                design,
+                bug,
+                preset,
+                bounds,
+                compare,
+                value,
+                source,
+                description,
+                steps,
+                divergence,
+                end,
+                why);
     }
 
     /** A copy with this {@code source} field. */
     public Counterexample withSource(String value) {
         return new Counterexample(
-                id, title, design, bug, preset, bounds, compare, minimal, value, story, steps, divergence, end, why);
+                id,
+                title,
+                design,
+                bug,
+                preset,
+                bounds,
+                compare,
+                minimal,
+                value,
+                description,
+                steps,
+                divergence,
+                end,
+                why);
     }
 
     /**
@@ -272,7 +324,7 @@ public record Counterexample(
                 compare,
                 newMinimal,
                 source,
-                story,
+                description,
                 steps(run),
                 found,
                 null,

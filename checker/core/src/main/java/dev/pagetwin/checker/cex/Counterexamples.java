@@ -72,11 +72,11 @@ public final class Counterexamples {
 
     private static Counterexample anywhere(String file, byte[] bytes) throws CexException {
         Lines lines = Lines.of(file, bytes);
-        CexException fault;
+        CexException failure;
         try {
             return Parser.parse(lines);
         } catch (CexException e) {
-            fault = e;
+            failure = e;
         }
         // For a plain file report the original error; for an email, the error in the embedded file.
         boolean said = lines.isBare();
@@ -84,11 +84,11 @@ public final class Counterexamples {
             try {
                 return Parser.parse(found);
             } catch (CexException e) {
-                fault = said ? fault : e;
+                failure = said ? failure : e;
                 said = true;
             }
         }
-        throw fault;
+        throw failure;
     }
 
     /** Parses a counterexample from a string. */

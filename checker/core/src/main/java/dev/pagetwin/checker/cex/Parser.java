@@ -37,16 +37,16 @@ final class Parser {
             "regions");
 
     /** The maximum of each mandatory size, as in {@link Bounds}. */
-    private static final List<Integer> MOST = List.of(26, 1024, 1024, 1024, 4096, 16, 16);
+    private static final List<Integer> MAX = List.of(26, 1024, 1024, 1024, 4096, 16, 16);
 
     /** Version 1's placeholder for an empty {@code why} field. */
     private static final String UNEXPLAINED = "Not explained yet.";
 
-    private static final int MOST_OFFSETS = 1024;
+    private static final int MAX_OFFSETS = 1024;
 
     private static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
     private static final Claim[] LATER_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
-    private static final int MOST_RATIO = 64;
+    private static final int MAX_RATIO = 64;
 
     private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
 
@@ -80,7 +80,7 @@ final class Parser {
         String source = fields.text("a source");
         rule();
         StepReader reader = new StepReader(bounds);
-        List<String> story = reader.story(lines);
+        List<String> description = reader.description(lines);
         List<Step> steps = reader.steps(lines);
         int last = lastStep(steps.size());
         var differences = DifferenceReader.differences(lines);
@@ -100,7 +100,7 @@ final class Parser {
                 compare,
                 minimal,
                 source,
-                story,
+                description,
                 steps.subList(0, last),
                 new Divergence(failure, last, differences, broken),
                 end,
@@ -129,10 +129,10 @@ final class Parser {
 
     private static List<Integer> sizes(Words words) throws CexException {
         List<Integer> sizes = new ArrayList<>();
-        for (int most : MOST) {
+        for (int most : MAX) {
             sizes.add(words.value(SIZES, sizes.size()).number(1, most));
         }
-        sizes.add(words.hasKey("offsets") ? words.value(SIZES, sizes.size()).number(1, MOST_OFFSETS) : 0);
+        sizes.add(words.hasKey("offsets") ? words.value(SIZES, sizes.size()).number(1, MAX_OFFSETS) : 0);
         sizes.add(words.hasKey("order") ? words.value(SIZES, sizes.size()).number(1, mostOrder(sizes)) : 0);
         sizes.add(words.hasKey("devices") ? devices(words.value(SIZES, sizes.size()), sizes) : 1);
         sizes.add(words.hasKey("cont") ? cont(words.value(SIZES, sizes.size())) : 0);
@@ -159,7 +159,7 @@ final class Parser {
 
     /** A folio must fit in memory. */
     private static int mostOrder(List<Integer> sizes) {
-        return Math.min(Bounds.MOST_ORDER, 31 - Integer.numberOfLeadingZeros(sizes.get(SIZES.indexOf("pages"))));
+        return Math.min(Bounds.MAX_ORDER, 31 - Integer.numberOfLeadingZeros(sizes.get(SIZES.indexOf("pages"))));
     }
 
     private static Bounds bounds(List<Integer> n, Profile profile) {
@@ -176,7 +176,7 @@ final class Parser {
             words.end();
             return List.of();
         }
-        int ratio = words.value(SIZES, sizes.size()).number(1, MOST_RATIO);
+        int ratio = words.value(SIZES, sizes.size()).number(1, MAX_RATIO);
         Word word = words.value(SIZES, sizes.size() + 1);
         words.end();
         try {
@@ -260,8 +260,8 @@ final class Parser {
             throw step.not("step " + steps);
         }
         Word number = words.next();
-        boolean goesOn = lines.hasField("harm");
-        int last = goesOn ? number.number(1, steps) : steps;
+        boolean hasHarm = lines.hasField("harm");
+        int last = hasHarm ? number.number(1, steps) : steps;
         if (!number.is(String.valueOf(last))) {
             throw number.not(last + ", the last step");
         }
@@ -274,7 +274,7 @@ final class Parser {
         Matcher said = HARM.matcher(phrase.text());
         if (!said.matches()
                 || !String.valueOf(last).equals(said.group(1))
-                || !Texts.isText(String.valueOf(said.group(3)), Texts.STORY)) {
+                || !Texts.isText(String.valueOf(said.group(3)), Texts.DESCRIPTION)) {
             throw phrase.not("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         Fields.bounded(phrase, Texts.length(phrase.text()));

@@ -73,7 +73,7 @@ final class Printer {
     }
 
     private void steps(Counterexample cex) {
-        cex.story().forEach(text -> line(text.isEmpty() ? "#" : "# " + text));
+        cex.description().forEach(text -> line(text.isEmpty() ? "#" : "# " + text));
         int width = Math.max(2, String.valueOf(cex.allSteps().size()).length());
         int number = 0;
         for (Counterexample.Step step : cex.allSteps()) {

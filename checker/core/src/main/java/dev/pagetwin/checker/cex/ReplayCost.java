@@ -12,16 +12,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class ReplayCost {
     /** The replay limit, in tag comparisons: about a minute. */
-    public static final long MOST_REPLAY = 30_000_000_000L;
+    public static final long MAX_REPLAY = 30_000_000_000L;
 
     /** The limit on state elements recorded for a report: a few hundred megabytes. */
-    public static final long MOST_FILM = 4_000_000;
+    public static final long MAX_RECORDED = 4_000_000;
 
     /** The shrinking limit, in tag comparisons: half an hour at worst, far more than search results need. */
-    public static final long MOST_SHRINK = 1_000_000_000_000L;
+    public static final long MAX_SHRINK = 1_000_000_000_000L;
 
     /** The limit on operations enumerated for an exhaustive search: a few megabytes. */
-    public static final long MOST_OPERATIONS = 200_000;
+    public static final long MAX_OPERATIONS = 200_000;
 
     /** The fixed cost of a step, in tag comparisons (about 2 ns each). */
     private static final long STEP = 20_000;
@@ -49,7 +49,7 @@ public final class ReplayCost {
     }
 
     /** The number of state elements recorded to show every step. */
-    public static long film(Counterexample cex) {
+    public static long recording(Counterexample cex) {
         return places(cex.bounds()) * (cex.steps().size() + 1L);
     }
 
@@ -68,19 +68,19 @@ public final class ReplayCost {
         return all;
     }
 
-    /** An error message if the replay would exceed {@link #MOST_REPLAY}, else null. */
+    /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
     public static @Nullable String tooLongToReplay(Counterexample cex) {
-        return tooMuch(replay(cex), "comparisons in its replay", MOST_REPLAY, cex);
+        return tooMuch(replay(cex), "comparisons in its replay", MAX_REPLAY, cex);
     }
 
-    /** An error message if the report would exceed {@link #MOST_FILM}, else null. */
+    /** An error message if the report would exceed {@link #MAX_RECORDED}, else null. */
     public static @Nullable String tooLargeToShow(Counterexample cex) {
-        return tooMuch(film(cex), "state elements to show", MOST_FILM, cex);
+        return tooMuch(recording(cex), "state elements to show", MAX_RECORDED, cex);
     }
 
-    /** An error message if a search would exceed {@link #MOST_OPERATIONS}, else null. */
+    /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
     public static @Nullable String tooManyOperations(Counterexample cex) {
-        return tooMuch(operations(cex.bounds()), "operations to try", MOST_OPERATIONS, cex);
+        return tooMuch(operations(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
     }
 
     private static @Nullable String tooMuch(long found, String what, long most, Counterexample cex) {
@@ -92,7 +92,7 @@ public final class ReplayCost {
 
     /** The shrinking budget: fewer trials for more expensive runs. */
     public static Budget shrinking(Bounds bounds, int steps) {
-        long trials = MOST_SHRINK / (step(bounds) * Math.max(1, steps));
+        long trials = MAX_SHRINK / (step(bounds) * Math.max(1, steps));
         return new Budget(Math.max(1, Math.min(Budget.DEFAULT.trials(), trials)));
     }
 }

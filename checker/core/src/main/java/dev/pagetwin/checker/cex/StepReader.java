@@ -57,23 +57,25 @@ final class StepReader {
         return choices.computeIfAbsent(arg, a -> new Choices(a, bounds));
     }
 
-    List<String> story(Lines lines) throws CexException {
-        List<String> story = new ArrayList<>();
+    List<String> description(Lines lines) throws CexException {
+        List<String> description = new ArrayList<>();
         do {
-            Line line = lines.next("a story");
+            Line line = lines.next("a description");
             if (!line.text().startsWith("#")) {
-                throw line.words(0).next().not("a story: '# ' and a sentence");
+                throw line.words(0).next().not("a description: '# ' and a sentence");
             }
             Word text = new Word(line, 0, line.text()).from(line.text().startsWith("# ") ? 2 : 1);
-            if (story.isEmpty() && text.text().isBlank()) {
-                throw text.not("a story");
+            if (description.isEmpty() && text.text().isBlank()) {
+                throw text.not("a description");
             }
-            if (Texts.length(text.text()) > Texts.STORY) {
-                throw text.not("a story of " + Texts.length(text.text()) + " characters", "at most " + Texts.STORY);
+            if (Texts.length(text.text()) > Texts.DESCRIPTION) {
+                throw text.not(
+                        "a description of " + Texts.length(text.text()) + " characters",
+                        "at most " + Texts.DESCRIPTION);
             }
-            story.add(text.text());
+            description.add(text.text());
         } while (lines.at("#"));
-        return story;
+        return description;
     }
 
     List<Step> steps(Lines lines) throws CexException {

@@ -20,7 +20,7 @@ public record TargetReplay(
     /** Runs the steps on the design, whichever design or seeded bug the file was recorded with. */
     public static TargetReplay of(Counterexample cex, Design design) {
         Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-        if (!design.matters(bounds)) {
+        if (!design.isExercised(bounds)) {
             return new TargetReplay(null, "the design's code is not used within the file's bounds");
         }
         List<Counterexample.Step> steps = cex.allSteps();

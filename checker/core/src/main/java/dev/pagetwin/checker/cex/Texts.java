@@ -25,7 +25,7 @@ public final class Texts {
     static final int VALUE = LINE - FIELD;
 
     /** The longest description line, without its {@code "# "}. Exceeds {@link #WIDTH} as words are not split. */
-    static final int STORY = 98;
+    static final int DESCRIPTION = 98;
 
     /** The longest path of a difference. With two values of {@link #SIDE} characters it fills a line. */
     static final int PATH = WIDTH - 2;
@@ -79,11 +79,11 @@ public final class Texts {
 
     /** Free text: visible, not empty, no space at either end, one between two words. */
     static boolean isText(String text, int longest) {
-        return isStory(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
+        return isDescription(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
 
     /** A description line: visible, no trailing space; it may be empty or indented. */
-    static boolean isStory(String text, int longest) {
+    static boolean isDescription(String text, int longest) {
         return length(text) <= longest && text.codePoints().allMatch(Texts::isVisible) && !text.endsWith(" ");
     }
 
@@ -97,8 +97,8 @@ public final class Texts {
     }
 
     /** Rewraps each paragraph of a description that has an overlong line. */
-    static List<String> story(List<String> lines) {
-        List<String> story = new ArrayList<>();
+    static List<String> description(List<String> lines) {
+        List<String> description = new ArrayList<>();
         for (int from = 0, to; from < lines.size(); from = to) {
             to = from + 1;
             while (to < lines.size() && isParagraph(lines.get(from)) && isParagraph(lines.get(to))) {
@@ -109,9 +109,9 @@ public final class Texts {
             boolean fits = paragraph.stream().allMatch(line -> length(line) <= room);
             String words = String.join(" ", paragraph).strip().replaceAll(" +", " ");
             String indentation = " ".repeat(indentation(paragraph.get(0)));
-            story.addAll(fits ? paragraph : filled(indentation, words, room));
+            description.addAll(fits ? paragraph : filled(indentation, words, room));
         }
-        return story;
+        return description;
     }
 
     /** How many spaces a line begins with. */

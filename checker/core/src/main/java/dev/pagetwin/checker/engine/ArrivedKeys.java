@@ -7,9 +7,9 @@ import java.util.BitSet;
  * almost sorted by hash. One pass therefore suffices to look up a sorted run, or to extract the next one.
  */
 final class ArrivedKeys {
-    private static final int LEAST = 64;
-    private static final int MOST_EXPECTED = 1 << 24;
-    private static final int MOST_WORDS = Integer.MAX_VALUE - 8;
+    private static final int MIN = 64;
+    private static final int MAX_EXPECTED = 1 << 24;
+    private static final int MAX_WORDS = Integer.MAX_VALUE - 8;
 
     private final int width;
     private int capacity;
@@ -20,7 +20,7 @@ final class ArrivedKeys {
     /** @param expected how many keys may arrive; it grows if there are more */
     ArrivedKeys(int width, int expected) {
         this.width = width;
-        this.capacity = Math.max(LEAST, Integer.highestOneBit(Math.min(expected, MOST_EXPECTED)) << 1);
+        this.capacity = Math.max(MIN, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
         this.slots = new long[capacity * width];
         this.numbers = new int[capacity];
     }
@@ -95,7 +95,7 @@ final class ArrivedKeys {
 
     private void grow() {
         long wanted = 2L * capacity;
-        if (wanted * width > MOST_WORDS) {
+        if (wanted * width > MAX_WORDS) {
             throw new IllegalStateException("a partition has too many states: use more shards");
         }
         long[] oldSlots = slots;

@@ -257,9 +257,9 @@ final class Checkpoint implements AutoCloseable {
         int[] counts = new int[partitions];
         long keys = 0;
         for (int p = 0; p < partitions; p++) {
-            if (sizes[p + 1] < 0 || sizes[p + 1] > KeyFile.MOST / width) {
+            if (sizes[p + 1] < 0 || sizes[p + 1] > KeyFile.MAX / width) {
                 throw new CheckpointException(
-                        name + " has " + sizes[p + 1] + " keys in a partition, at most " + KeyFile.MOST / width);
+                        name + " has " + sizes[p + 1] + " keys in a partition, at most " + KeyFile.MAX / width);
             }
             counts[p] = (int) sizes[p + 1];
             keys += counts[p];

@@ -86,8 +86,8 @@ final class Expansion implements Sink {
         ordinal = 0;
         stamp++;
         expander.expand(this);
-        if (ordinal > Successors.MOST_ORDINALS) {
-            throw new IllegalStateException("a state has more than " + Successors.MOST_ORDINALS + " successors");
+        if (ordinal > Successors.MAX_ORDINALS) {
+            throw new IllegalStateException("a state has more than " + Successors.MAX_ORDINALS + " successors");
         }
         tally.transitions += ordinal;
         if (ordinal == 0) {

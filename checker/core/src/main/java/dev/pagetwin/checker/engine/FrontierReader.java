@@ -5,7 +5,7 @@ import java.io.IOException;
 /** Reads and validates the states of a saved frontier, which is untrusted input. */
 final class FrontierReader {
     /** Maximum state size in words (8 MB). Real states take a few kilobytes at most. */
-    static final int MOST = 1 << 20;
+    static final int MAX = 1 << 20;
 
     private final Expander expander;
     private final int words;
@@ -25,8 +25,8 @@ final class FrontierReader {
             return record;
         }
         long length = in.get();
-        if (length < 0 || length > MOST) {
-            throw new CheckpointException("the frontier has a state of " + length + " words, at most " + MOST);
+        if (length < 0 || length > MAX) {
+            throw new CheckpointException("the frontier has a state of " + length + " words, at most " + MAX);
         }
         int n = (int) length;
         record = record.length > n ? record : new long[n + 1];

@@ -10,7 +10,7 @@ import java.util.List;
 /** A file of sorted keys: one run for each partition, one after the other. */
 final class KeyFile implements AutoCloseable {
     /** Maximum size of a partition's keys in words: they must fit in an array. */
-    static final int MOST = Integer.MAX_VALUE - 8;
+    static final int MAX = Integer.MAX_VALUE - 8;
 
     /** Supplies the sorted keys of a partition. */
     interface KeySource {

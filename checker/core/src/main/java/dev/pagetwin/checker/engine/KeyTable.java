@@ -11,8 +11,8 @@ final class KeyTable {
     /** Maximum number of keys per insert. */
     static final int BATCH = 256;
 
-    private static final int LEAST = 1024;
-    private static final int MOST_WORDS = Integer.MAX_VALUE - 8;
+    private static final int MIN = 1024;
+    private static final int MAX_WORDS = Integer.MAX_VALUE - 8;
 
     private final int width;
     private long[] slots;
@@ -22,8 +22,8 @@ final class KeyTable {
 
     KeyTable(int width) {
         this.width = width;
-        this.capacity = LEAST;
-        this.slots = new long[LEAST * width];
+        this.capacity = MIN;
+        this.slots = new long[MIN * width];
     }
 
     int size() {
@@ -55,7 +55,7 @@ final class KeyTable {
 
     /** Empties the table and shrinks it to {@code mostBytes}, but not below the minimum capacity. */
     void clear(long mostBytes) {
-        long want = LEAST;
+        long want = MIN;
         while (8 * width * grown((int) want) <= Math.min(mostBytes, bytes())) {
             want = grown((int) want);
         }
@@ -70,7 +70,7 @@ final class KeyTable {
     }
 
     private void resize(long wanted) {
-        if (wanted * width > MOST_WORDS) {
+        if (wanted * width > MAX_WORDS) {
             throw new IllegalStateException("a partition has too many states for one table: use more partitions");
         }
         long[] old = slots;

@@ -8,7 +8,7 @@ public interface Model {
     int VARIABLE = -1;
 
     /** Maximum number of actions in a model. */
-    int MOST_ACTIONS = 1 << 12;
+    int MAX_ACTIONS = 1 << 12;
 
     /** The kind of key that identifies a state. */
     enum Keys {

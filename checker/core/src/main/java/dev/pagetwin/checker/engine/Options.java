@@ -30,14 +30,14 @@ public record Options(
         Duration every,
         ProgressListener observer,
         Stop stop) {
-    private static final int MOST_PARTITIONS = 1 << 12;
+    private static final int MAX_PARTITIONS = 1 << 12;
 
     public Options {
         if (workers < 1 || memory < 1 || disk < 0) {
             throw new IllegalArgumentException("workers and memory must be positive");
         }
-        if (partitions < 1 || partitions > MOST_PARTITIONS || Integer.bitCount(partitions) != 1) {
-            throw new IllegalArgumentException("partitions must be a power of two up to " + MOST_PARTITIONS);
+        if (partitions < 1 || partitions > MAX_PARTITIONS || Integer.bitCount(partitions) != 1) {
+            throw new IllegalArgumentException("partitions must be a power of two up to " + MAX_PARTITIONS);
         }
     }
 

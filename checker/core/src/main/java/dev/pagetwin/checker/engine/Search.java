@@ -20,8 +20,8 @@ public final class Search {
         if (model.payloadWords() == 0 && model.keys() != Model.Keys.EXACT) {
             throw new IllegalArgumentException("a model with fingerprint keys must carry payloads");
         }
-        if (model.actions().size() > Model.MOST_ACTIONS) {
-            throw new IllegalArgumentException("more than " + Model.MOST_ACTIONS + " actions");
+        if (model.actions().size() > Model.MAX_ACTIONS) {
+            throw new IllegalArgumentException("more than " + Model.MAX_ACTIONS + " actions");
         }
         this.model = model;
         this.options = options;
@@ -50,7 +50,7 @@ public final class Search {
             return outcome;
         } catch (RuntimeException e) {
             if (options.resume()) {
-                throw misled(e);
+                throw resumeFailure(e);
             }
             throw e;
         } finally {
@@ -61,7 +61,7 @@ public final class Search {
     /**
      * Wraps a failure after resume: well-formed but unreachable states, or wrong parent links, can cause any exception.
      */
-    private CheckpointException misled(RuntimeException e) {
+    private CheckpointException resumeFailure(RuntimeException e) {
         return new CheckpointException(
                 "the search that was resumed from " + options.checkpoint() + " cannot continue ("
                         + e.getClass().getSimpleName()

@@ -16,15 +16,15 @@ package dev.pagetwin.checker.engine;
  * does not change the result.
  */
 public final class SentKeys {
-    private static final int LEAST_BITS = 4;
-    private static final int MOST_WORDS = 1 << 28;
+    private static final int MIN_BITS = 4;
+    private static final int MAX_WORDS = 1 << 28;
     private static final int PART_OF_MEMORY = 8;
 
     private final int slice;
     private final int width;
     private final int partitions;
     private final int mostBits;
-    private int slotBits = LEAST_BITS;
+    private int slotBits = MIN_BITS;
     private long[] slots;
     private long kept;
     private int highest = -1;
@@ -33,7 +33,7 @@ public final class SentKeys {
         this.slice = slice;
         this.width = width;
         this.partitions = partitions;
-        this.mostBits = Math.max(LEAST_BITS, mostBits);
+        this.mostBits = Math.max(MIN_BITS, mostBits);
         this.slots = new long[(partitions << slotBits) * width];
     }
 
@@ -41,7 +41,7 @@ public final class SentKeys {
      * Log2 of the maximum slots per partition, chosen so that the caches of all slices fit in an eighth of the heap.
      */
     static int mostBits(int slices, int width, int partitions) {
-        long words = Math.min(MOST_WORDS, Runtime.getRuntime().maxMemory() / 8 / PART_OF_MEMORY / slices);
+        long words = Math.min(MAX_WORDS, Runtime.getRuntime().maxMemory() / 8 / PART_OF_MEMORY / slices);
         return 63 - Long.numberOfLeadingZeros(Math.max(1, words / width / partitions));
     }
 

@@ -104,7 +104,8 @@ public final class SliceWork {
                     sent.dropFrom(found);
                     pack(ready);
                 } else {
-                    ready.add(new ShuffleMessage(ShuffleMessage.address(slice.number, ShuffleMessage.LAST), told()));
+                    ready.add(new ShuffleMessage(
+                            ShuffleMessage.address(slice.number, ShuffleMessage.LAST), encodeReport()));
                     told = true;
                 }
             }
@@ -120,7 +121,7 @@ public final class SliceWork {
         }
     }
 
-    private long[] told() {
+    private long[] encodeReport() {
         return SliceReport.of(expansion.tally(), violations);
     }
 

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** The storage of a search: hash partitions, parent links, statistics and the optional directory on disk. */
 final class StateSpace {
     private static final int LARGEST_SEGMENT = 2048;
-    private static final int LEAST_SEGMENT = 32;
+    private static final int MIN_SEGMENT = 32;
 
     private final Model model;
     private final Options options;
@@ -40,7 +40,7 @@ final class StateSpace {
         this.spill = new SpillFile(directory);
         this.frontierSpill = spill;
         long queue = Math.max(1, options.memory() / 8 / options.partitions());
-        long segment = Math.max(LEAST_SEGMENT, Math.min(LARGEST_SEGMENT, queue / 32));
+        long segment = Math.max(MIN_SEGMENT, Math.min(LARGEST_SEGMENT, queue / 32));
         Partition.Settings settings = new Partition.Settings(
                 model.keys().words(),
                 model.payloadWords(),
@@ -193,8 +193,8 @@ final class StateSpace {
      * Checkpoints after a level if the interval has elapsed. Disk mode always does: it needs every visited key on disk.
      */
     void boundary(boolean last) throws IOException {
-        boolean due = System.nanoTime() - lastSave >= options.every().toNanos();
-        if (directory.isOpen() && (onDisk || due || last)) {
+        boolean saveNow = System.nanoTime() - lastSave >= options.every().toNanos();
+        if (directory.isOpen() && (onDisk || saveNow || last)) {
             save();
             if (onDisk) {
                 archive.dropSaved();

@@ -9,7 +9,7 @@ import java.util.Arrays;
 final class Successors {
     private static final int ACTION_BITS = 12;
     private static final int ORDINAL_BITS = 24;
-    static final int MOST_ORDINALS = 1 << ORDINAL_BITS;
+    static final int MAX_ORDINALS = 1 << ORDINAL_BITS;
 
     private final int width;
     private final boolean carries;
@@ -93,7 +93,7 @@ final class Successors {
     }
 
     static int ordinal(long origin) {
-        return (int) (origin >>> ACTION_BITS) & MOST_ORDINALS - 1;
+        return (int) (origin >>> ACTION_BITS) & MAX_ORDINALS - 1;
     }
 
     static int action(long origin) {

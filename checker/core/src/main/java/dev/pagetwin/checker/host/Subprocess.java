@@ -43,12 +43,12 @@ public final class Subprocess {
 
     /** The exit code, stdout and stderr. */
     public record Result(int code, String out, String err) {
-        public boolean well() {
+        public boolean succeeded() {
             return code == 0;
         }
 
         /** The first error line of the output, else its last line, else the exit code. */
-        public String complaint() {
+        public String errorLine() {
             List<String> lines = (out + "\n" + err)
                     .lines()
                     .map(String::strip)
@@ -91,8 +91,8 @@ public final class Subprocess {
         builder.redirectOutput(out.toFile()).redirectError(err.toFile());
         builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
         Process process = builder.start();
-        Thread ender = new Thread(process::destroyForcibly);
-        Runtime.getRuntime().addShutdownHook(ender);
+        Thread killer = new Thread(process::destroyForcibly);
+        Runtime.getRuntime().addShutdownHook(killer);
         try {
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new SetupException(command.get(0) + ": timed out after " + limit.toSeconds() + " s");
@@ -103,7 +103,7 @@ public final class Subprocess {
             throw new SetupException(command.get(0) + ": interrupted", e);
         } finally {
             process.destroyForcibly();
-            forget(ender);
+            forget(killer);
         }
     }
 

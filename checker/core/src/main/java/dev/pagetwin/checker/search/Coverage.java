@@ -24,9 +24,9 @@ public final class Coverage implements Observer, Serializable {
     private static final long serialVersionUID = 1L;
 
     private final TreeMap<String, Counts> operations = new TreeMap<>();
-    private final TreeMap<String, Long> premises = new TreeMap<>();
+    private final TreeMap<String, Long> preconditions = new TreeMap<>();
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
-    private final RaceCoverage overlaps = new RaceCoverage();
+    private final RaceCoverage races = new RaceCoverage();
     private long steps;
 
     /** How often an operation completed, failed or was rejected. */
@@ -65,10 +65,10 @@ public final class Coverage implements Observer, Serializable {
             operations.put(kind.name(), new Counts());
         }
         for (Invariant invariant : Invariants.ALL) {
-            premises.put(invariant.name(), 0L);
+            preconditions.put(invariant.name(), 0L);
         }
         for (Monitor monitor : Monitor.ALL) {
-            premises.put(monitor.name(), 0L);
+            preconditions.put(monitor.name(), 0L);
         }
     }
 
@@ -77,7 +77,7 @@ public final class Coverage implements Observer, Serializable {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
         if (!(result instanceof Result.Rejected)) {
-            overlaps.count(before, Ops.kindOf(op));
+            races.count(before, Ops.kindOf(op));
         }
         if (result instanceof Result.Rejected r) {
             counts.rejected.put(r.reason(), counts.rejected.getOrDefault(r.reason(), 0L) + 1);
@@ -90,7 +90,7 @@ public final class Coverage implements Observer, Serializable {
 
     @Override
     public void judged(String property, long reached) {
-        premises.put(property, premises.getOrDefault(property, 0L) + reached);
+        preconditions.put(property, preconditions.getOrDefault(property, 0L) + reached);
     }
 
     @Override
@@ -121,14 +121,14 @@ public final class Coverage implements Observer, Serializable {
             theirs.rejected.forEach(
                     (reason, n) -> ours.rejected.put(reason, ours.rejected.getOrDefault(reason, 0L) + n));
         });
-        other.premises.forEach(this::judged);
+        other.preconditions.forEach(this::judged);
         other.blocks.forEach(this::changed);
-        overlaps.add(other.overlaps);
+        races.add(other.races);
     }
 
     /** Race coverage: the operations that ran while another was in progress. */
-    public RaceCoverage overlaps() {
-        return overlaps;
+    public RaceCoverage races() {
+        return races;
     }
 
     /** Counts of contpte block transitions; empty if no block was ever formed. */
@@ -146,7 +146,7 @@ public final class Coverage implements Observer, Serializable {
     }
 
     /** How often each property's precondition held, sorted by name. */
-    public Map<String, Long> premises() {
-        return premises;
+    public Map<String, Long> preconditions() {
+        return preconditions;
     }
 }

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 public final class CoveragePoints {
     private static final int KINDS = Ops.KINDS.size();
     private static final Rejection[] REASONS = Rejection.values();
-    private static final int OVERLAPS = KINDS * REASONS.length;
-    private static final int PAIRS = OVERLAPS + InFlight.ALL.size() * KINDS;
+    private static final int RACES = KINDS * REASONS.length;
+    private static final int PAIRS = RACES + InFlight.ALL.size() * KINDS;
 
     /** The number of coverage points. */
     public static final int ALL = PAIRS + KINDS * KINDS;
@@ -35,7 +35,7 @@ public final class CoveragePoints {
         /** An operation and one of its declared rejection reasons. */
         REJECTIONS("operation × reason of rejection"),
         /** An operation racing with an in-progress activity, excluding impossible races. */
-        OVERLAPS("in flight × operation"),
+        RACES("in flight × operation"),
         /** Two consecutive operations on the same page. */
         PAIRS("operation × next operation on the same page");
 
@@ -62,8 +62,8 @@ public final class CoveragePoints {
     }
 
     /** The coverage point of a race, by index in {@link InFlight#ALL} and {@link Ops#KINDS}. */
-    public static int overlap(int inFlight, int kind) {
-        return OVERLAPS + inFlight * KINDS + kind;
+    public static int race(int inFlight, int kind) {
+        return RACES + inFlight * KINDS + kind;
     }
 
     /** The coverage point of two consecutive operations on one page. */
@@ -73,7 +73,7 @@ public final class CoveragePoints {
 
     /** The category of a coverage point. */
     public static Group group(int spot) {
-        return spot < OVERLAPS ? Group.REJECTIONS : spot < PAIRS ? Group.OVERLAPS : Group.PAIRS;
+        return spot < RACES ? Group.REJECTIONS : spot < PAIRS ? Group.RACES : Group.PAIRS;
     }
 
     /**
@@ -83,9 +83,9 @@ public final class CoveragePoints {
     public static String name(int spot) {
         return switch (group(spot)) {
             case REJECTIONS -> kind(spot / REASONS.length) + " " + REASONS[spot % REASONS.length].text();
-            case OVERLAPS ->
-                kind((spot - OVERLAPS) % KINDS) + " during "
-                        + InFlight.ALL.get((spot - OVERLAPS) / KINDS).name();
+            case RACES ->
+                kind((spot - RACES) % KINDS) + " during "
+                        + InFlight.ALL.get((spot - RACES) / KINDS).name();
             case PAIRS -> kind((spot - PAIRS) / KINDS) + ", then " + kind((spot - PAIRS) % KINDS);
         };
     }
@@ -99,9 +99,9 @@ public final class CoveragePoints {
         return switch (group(spot)) {
             case REJECTIONS ->
                 Ops.KINDS.get(spot / REASONS.length).rejections().contains(REASONS[spot % REASONS.length]);
-            case OVERLAPS ->
+            case RACES ->
                 ImpossibleRaces.why(new RaceCoverage.Race(
-                                InFlight.ALL.get((spot - OVERLAPS) / KINDS), Ops.KINDS.get((spot - OVERLAPS) % KINDS)))
+                                InFlight.ALL.get((spot - RACES) / KINDS), Ops.KINDS.get((spot - RACES) % KINDS)))
                         == null;
             case PAIRS -> true;
         };

@@ -53,8 +53,8 @@ public final class DescriptionDraft {
 
     private static String phrase(Op op, Result result) {
         OpKind kind = Ops.kindOf(op);
-        String story = kind.facts().story();
-        String text = story.isEmpty() ? kind.name() : story;
+        String template = kind.facts().text();
+        String text = template.isEmpty() ? kind.name() : template;
         for (OpKind.Arg arg : kind.args()) {
             text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
         }

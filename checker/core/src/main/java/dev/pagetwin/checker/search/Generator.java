@@ -24,25 +24,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * optional code paths, half or all of those paths), how soon in-progress operations finish, how often allocations fail,
  * and whether to use only the first few pages, swap slots and addresses so that steps collide. Most runs are short.
  *
- * <p>Most steps are valid. One in {@value #REJECTED_ONE_IN} (one in {@value #REJECTED_ONE_IN_OVERLAPS} in runs that
+ * <p>Most steps are valid. One in {@value #REJECTED_ONE_IN} (one in {@value #REJECTED_ONE_IN_RACES} in runs that
  * favour races) is a near miss that the specification rejects, to catch an implementation that accepts it.
  *
  * <p>{@link Assumptions} lists the biases; {@link GeneratorCoverage} measures the coverage.
  */
 public final class Generator {
     private static final int REJECTED_ONE_IN = 25;
-    private static final int REJECTED_ONE_IN_OVERLAPS = 8;
+    private static final int REJECTED_ONE_IN_RACES = 8;
     private static final int TRIES = 32;
     private static final int FIRST_ONE_IN = 4;
 
     /** Long runs need fewer tries: rare operations occur anyway. */
     private static final int TRIES_TAGGED = 8;
 
-    private static final int MOST_KINDS = 100;
+    private static final int MAX_KINDS = 100;
     private static final int ANYWHERE = Integer.MAX_VALUE;
     private static final int FARTHEST = 3;
     private static final int SHORTEST = 20;
-    private static final int TIDYING = 30;
+    private static final int CLEANUP_STEPS = 30;
     private static final int LONGEST = 250;
     private static final int STAYS_ONE_IN = 4;
     private static final int CORE_ONE_IN = 2;
@@ -121,22 +121,22 @@ public final class Generator {
     }
 
     /** Starts a run whose configuration is drawn from the seed. */
-    public Walk walk(long seed) {
-        return new Walk(new RandomNumbers(mix(seed)));
+    public RandomRun randomRun(long seed) {
+        return new RandomRun(new RandomNumbers(mix(seed)));
     }
 
     /** Starts a cleanup run, which finishes in-progress operations and frees memory for the next run. */
-    public Walk tidying(long seed) {
-        return new Walk(new RandomNumbers(mix(seed)), TIDYING);
+    public RandomRun cleanup(long seed) {
+        return new RandomRun(new RandomNumbers(mix(seed)), CLEANUP_STEPS);
     }
 
     /** The steps of one run on the specification alone. */
     public List<Op> trace(Machine boot, long seed) {
-        Walk walk = walk(seed);
+        RandomRun randomRun = randomRun(seed);
         List<Op> ops = new ArrayList<>();
         Machine m = boot;
-        for (int i = 0; i < walk.length(); i++) {
-            Op op = walk.next(m);
+        for (int i = 0; i < randomRun.length(); i++) {
+            Op op = randomRun.next(m);
             ops.add(op);
             m = op.apply(m).machine();
         }
@@ -152,7 +152,7 @@ public final class Generator {
     }
 
     /** One random run: draws each step for the current specification state. */
-    public final class Walk {
+    public final class RandomRun {
         private final Random random;
         private final int length;
         private final int rejectedOneIn;
@@ -163,20 +163,20 @@ public final class Generator {
         /** Operation kinds, each repeated according to its weight. */
         private final short[] tickets;
 
-        private Walk(Random random, int length) {
+        private RandomRun(Random random, int length) {
             this.random = random;
             this.length = length;
-            this.tickets = tickets(kinds.stream().mapToInt(Weights::tidying).toArray());
+            this.tickets = tickets(kinds.stream().mapToInt(Weights::cleanup).toArray());
             this.rejectedOneIn = ANYWHERE;
             this.failsOneIn = ANYWHERE;
             this.farthest = ANYWHERE;
         }
 
-        private Walk(Random random) {
+        private RandomRun(Random random) {
             this.random = random;
             this.length = SHORTEST + random.nextInt(1 + random.nextInt(LONGEST - SHORTEST));
             boolean someOff = random.nextInt(3) == 0;
-            boolean overlaps = random.nextInt(3) == 0;
+            boolean races = random.nextInt(3) == 0;
             boolean everyPath = !optional.isEmpty();
             boolean coreOnly = everyPath && random.nextInt(CORE_ONE_IN) == 0;
             Set<String> off = new HashSet<>(optional);
@@ -184,16 +184,16 @@ public final class Generator {
             Map<String, Boolean> stays = new HashMap<>();
             int[] weights = new int[kinds.size()];
             for (int i = 0; i < weights.length; i++) {
-                int weight = overlaps ? Weights.withOverlaps(kinds.get(i)) : Weights.of(kinds.get(i));
+                int weight = races ? Weights.withRaces(kinds.get(i)) : Weights.of(kinds.get(i));
                 weight *= tagged && Weights.storesTags(kinds.get(i)) ? 2 : 1;
                 boolean without = off.contains(kinds.get(i).path());
-                if (overlaps && everyPath && Weights.ends(kinds.get(i))) {
+                if (races && everyPath && Weights.ends(kinds.get(i))) {
                     without |= stays.computeIfAbsent(kinds.get(i).path(), path -> random.nextInt(STAYS_ONE_IN) == 0);
                 }
                 weights[i] = without || (someOff && random.nextInt(8) == 0) ? 0 : weight;
             }
             this.tickets = tickets(weights);
-            this.rejectedOneIn = overlaps ? REJECTED_ONE_IN_OVERLAPS : REJECTED_ONE_IN;
+            this.rejectedOneIn = races ? REJECTED_ONE_IN_RACES : REJECTED_ONE_IN;
             this.failsOneIn = random.nextInt(4) == 0 ? 2 : 10;
             this.farthest = random.nextInt(3) == 0 ? ANYWHERE : 1 + random.nextInt(FARTHEST);
         }
@@ -224,7 +224,7 @@ public final class Generator {
         }
 
         private @Nullable Op enabled(Machine m, int limit) {
-            for (int kind = 0; kind < MOST_KINDS; kind++) {
+            for (int kind = 0; kind < MAX_KINDS; kind++) {
                 Op op = enabled(m, kind(), limit);
                 if (op != null) {
                     return op;
@@ -245,7 +245,7 @@ public final class Generator {
                     if (no == null) {
                         return c.op();
                     }
-                    if (tells && RejectionScope.says(kinds.get(kind), c.op(), no)) {
+                    if (tells && RejectionScope.coversAll(kinds.get(kind), c.op(), no)) {
                         left &= ~(1L << c.subject());
                     }
                 }

@@ -38,12 +38,12 @@ public final class GeneratorCoverage {
     public void run(long seed, long more) {
         long end = steps + more;
         while (steps < end) {
-            Generator.Walk walk = RandomSearch.walk(generator, seed, runs++);
+            Generator.RandomRun randomRun = RandomSearch.randomRun(generator, seed, runs++);
             Arrays.fill(last, NOBODY);
             pages.begin();
             Machine m = Machine.boot(preset.bounds());
-            for (int i = 0; i < walk.length() && steps < end; i++) {
-                m = step(m, walk.next(m));
+            for (int i = 0; i < randomRun.length() && steps < end; i++) {
+                m = step(m, randomRun.next(m));
             }
         }
     }
@@ -58,7 +58,7 @@ public final class GeneratorCoverage {
         }
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             if (InFlight.ALL.get(i).test().test(before)) {
-                spots.count(CoveragePoints.overlap(i, kind));
+                spots.count(CoveragePoints.race(i, kind));
             }
         }
         BitSet touched = touches.of(op, before, outcome.machine());

@@ -36,7 +36,7 @@ public final class HarmSearch {
     }
 
     /** Adds the user-visible effect to the counterexample, if one is found within the limit. */
-    public static Counterexample told(Counterexample cex, Design design, Preset preset, Limit limit) {
+    public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
         End end = new HarmSearch(cex, design).end(preset, limit);
         return end == null ? cex : cex.withEnd(end);
     }
@@ -48,9 +48,9 @@ public final class HarmSearch {
         }
         List<Generator> generators = List.of(new Generator(near(preset)), new Generator(preset));
         long steps = 0;
-        for (int walk = 0; !limit.reached(steps); walk++) {
+        for (int randomRun = 0; !limit.reached(steps); randomRun++) {
             List<Op> ops = new ArrayList<>();
-            boolean harms = harms(generators.get(walk % generators.size()).walk(walk), ops);
+            boolean harms = harms(generators.get(randomRun % generators.size()).randomRun(randomRun), ops);
             steps += cex.steps().size() + ops.size();
             if (harms) {
                 return shortest(ops, limit);
@@ -71,10 +71,10 @@ public final class HarmSearch {
     }
 
     /** Whether a random continuation has a user-visible effect. Appends its steps to {@code ops}. */
-    private boolean harms(Generator.Walk walk, List<Op> ops) {
+    private boolean harms(Generator.RandomRun randomRun, List<Op> ops) {
         ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.ops());
-        while (after != null && after.harm() == null && ops.size() < walk.length()) {
-            Op op = after.next(walk::next);
+        while (after != null && after.harm() == null && ops.size() < randomRun.length()) {
+            Op op = after.next(randomRun::next);
             if (op == null || after.step(op) == null) {
                 return false;
             }

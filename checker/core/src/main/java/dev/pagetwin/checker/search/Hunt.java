@@ -31,7 +31,7 @@ public final class Hunt {
     private static final int LONGEST = 60;
 
     /** Minimum step budget for finding a user-visible effect: one or two seconds. */
-    private static final long LEAST = 20_000;
+    private static final long MIN = 20_000;
 
     private final long seed;
     private final Stop stop;
@@ -78,7 +78,7 @@ public final class Hunt {
         FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
         Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised);
-        return new Detected(bug, steps, about(bug, told(raw, bug.design(), preset, steps)), found.ops());
+        return new Detected(bug, steps, about(bug, described(raw, bug.design(), preset, steps)), found.ops());
     }
 
     private static Counterexample about(SeededBug bug, Counterexample raw) {
@@ -112,7 +112,7 @@ public final class Hunt {
                 minimal,
                 "exhaustive search");
         End end = End.of(raw, design);
-        return raw.withEnd(end).told(DescriptionDraft.of(raw.steps(), end), "");
+        return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
     }
 
     /**
@@ -144,7 +144,7 @@ public final class Hunt {
         String name = name(design.name(), LONGEST - end.length());
         MinimisedRun minimised = minimised(preset.bounds(), design, Compare.STATE, found.ops(), keep, stop);
         Counterexample raw = counterexample(name + end, name, preset, Compare.STATE, minimised);
-        return told(raw, design, preset, Math.max(LEAST, steps));
+        return described(raw, design, preset, Math.max(MIN, steps));
     }
 
     /** Converts a design or class name to the kebab case used in counterexample files. */
@@ -170,10 +170,10 @@ public final class Hunt {
         return Counterexample.found(id, design, preset.name(), preset.bounds(), compare, run, minimal, "seed " + seed);
     }
 
-    private Counterexample told(Counterexample raw, Design design, Preset preset, long steps) {
+    private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {
         Counterexample harm =
-                HarmSearch.told(raw, design, preset, Limit.ofSteps(steps).or(stop));
-        return harm.told(DescriptionDraft.of(harm.steps(), harm.end()), "");
+                HarmSearch.withHarm(raw, design, preset, Limit.ofSteps(steps).or(stop));
+        return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
     }
 
     /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
@@ -188,7 +188,8 @@ public final class Hunt {
     }
 
     /** Recomputes the user-visible effect of a counterexample whose steps have changed. */
-    public static Counterexample goneOn(Counterexample changed, Counterexample before, Design design, Stop stop) {
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
         End old = before.end();
         List<Op> ops = old == null
                 ? List.of()
@@ -196,7 +197,7 @@ public final class Hunt {
         End end = End.of(changed, design, ops);
         Preset all = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         return end == null
-                ? HarmSearch.told(changed, design, all, Limit.ofSteps(LEAST).or(stop))
+                ? HarmSearch.withHarm(changed, design, all, Limit.ofSteps(MIN).or(stop))
                 : changed.withEnd(end);
     }
 

@@ -16,15 +16,15 @@ public final class ImpossibleRaces {
             new Rule("swapoff", Set.of("flush-slot"), "the swap slot cache is drained and off until swapoff ends"),
             new Rule("reserving", Set.of("storage.reserve"), "tag storage is claimed by one page fault at a time"),
             new Rule(
-                    "slot-returning",
+                    "in-slot-cache",
                     Set.of("unuse", "shmem.unuse", "swapoff.finish", "swapoff.interrupt"),
                     "these are steps of swapoff, which first drains and disables the swap slot cache"));
 
     /** Why the race is impossible, or null if no rule excludes it. */
-    public static @Nullable String why(RaceCoverage.Race overlap) {
+    public static @Nullable String why(RaceCoverage.Race race) {
         for (Rule rule : RULES) {
-            if (rule.inFlight().equals(overlap.inFlight().name())
-                    && rule.kinds().contains(overlap.kind().name())) {
+            if (rule.inFlight().equals(race.inFlight().name())
+                    && rule.kinds().contains(race.kind().name())) {
                 return rule.why();
             }
         }

@@ -35,9 +35,9 @@ public record InFlight(String name, Predicate<Machine> test) {
             }
         }
         all.add(new InFlight("writeback", m -> m.folios().any(Folio::writeback)));
-        all.add(new InFlight("slot-returning", m -> m.slots().any(slot -> slot.state() == SlotState.RETURNING)));
+        all.add(new InFlight("in-slot-cache", m -> m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)));
         all.add(new InFlight("pinned", m -> m.mms().any(mm -> !mm.pins().isEmpty())));
-        all.add(new InFlight("swapoff", Machine::anyLeaving));
+        all.add(new InFlight("swapoff", Machine::swapoffRunning));
         return List.copyOf(all);
     }
 }

@@ -59,20 +59,20 @@ public final class RaceCoverage implements Serializable {
     /** Races that were never covered and are not known to be impossible. */
     public List<Race> neverReached() {
         List<Race> never = new ArrayList<>();
-        each((overlap, n) -> {
-            if (n == 0 && ImpossibleRaces.why(overlap) == null) {
-                never.add(overlap);
+        each((race, n) -> {
+            if (n == 0 && ImpossibleRaces.why(race) == null) {
+                never.add(race);
             }
         });
         return never;
     }
 
     /** Races that occurred although {@link ImpossibleRaces} rules them out. Should be empty. */
-    public List<Race> reachedInSpite() {
+    public List<Race> reachedThoughImpossible() {
         List<Race> wrong = new ArrayList<>();
-        each((overlap, n) -> {
-            if (n > 0 && ImpossibleRaces.why(overlap) != null) {
-                wrong.add(overlap);
+        each((race, n) -> {
+            if (n > 0 && ImpossibleRaces.why(race) != null) {
+                wrong.add(race);
             }
         });
         return wrong;
@@ -81,13 +81,13 @@ public final class RaceCoverage implements Serializable {
     /** The number of distinct races covered. */
     public int reached() {
         int[] n = {0};
-        each((overlap, count) -> n[0] += count > 0 ? 1 : 0);
+        each((race, count) -> n[0] += count > 0 ? 1 : 0);
         return n[0];
     }
 
     /** Receives a race and its count. */
     public interface Visitor {
-        void see(Race overlap, long n);
+        void see(Race race, long n);
     }
 
     /** Visits every combination, ordered by in-progress activity, then by operation. */

@@ -65,18 +65,18 @@ public final class RandomSearch {
      * Returns the first diverging run, but prefers one within {@code near} further steps that violates a property,
      * which explains more than a state mismatch. A crash is returned immediately, as it has a location.
      */
-    public @Nullable Found tell(long seed, Limit limit, Progress progress, long near) {
+    public @Nullable Found findClearest(long seed, Limit limit, Progress progress, long near) {
         Found found = run(seed, limit, progress);
-        if (found == null || breaksSomething(found) || found.divergence().failure() == FailureClass.CRASH) {
+        if (found == null || violatesProperty(found) || found.divergence().failure() == FailureClass.CRASH) {
             return found;
         }
         Limit soon = Limit.ofSteps(near).or(limit.stop());
-        Found telling = run(seed, soon, progress, RandomSearch::breaksSomething);
+        Found telling = run(seed, soon, progress, RandomSearch::violatesProperty);
         return telling == null ? found : telling;
     }
 
     /** Whether the divergence also violates a property. */
-    public static boolean breaksSomething(Found found) {
+    public static boolean violatesProperty(Found found) {
         return !found.divergence().broken().isEmpty();
     }
 
@@ -103,23 +103,23 @@ public final class RandomSearch {
 
     /** The number of steps in the given run, unless it diverges earlier. */
     public static int length(Generator generator, long seed, long run) {
-        return generator.walk(seed(seed, run)).length();
+        return generator.randomRun(seed(seed, run)).length();
     }
 
     /** The step generator that a search with this seed uses for the given run. */
-    public static Generator.Walk walk(Generator generator, long seed, long run) {
-        return generator.walk(seed(seed, run));
+    public static Generator.RandomRun randomRun(Generator generator, long seed, long run) {
+        return generator.randomRun(seed(seed, run));
     }
 
     private @Nullable Found oneRun(long seed, long most) {
         Window window = Window.whole(preset.bounds());
         Twin twin = new Twin(window, design, compare, coverage, CompareInterval.TOUCHED);
-        Generator.Walk walk = generator.walk(seed);
+        Generator.RandomRun randomRun = generator.randomRun(seed);
         List<Op> ops = new ArrayList<>();
 
         try {
-            while (ops.size() < Math.min(walk.length(), most)) {
-                Op op = walk.next(twin.machine());
+            while (ops.size() < Math.min(randomRun.length(), most)) {
+                Op op = randomRun.next(twin.machine());
 
                 ops.add(op);
                 Divergence divergence = twin.step(op);

@@ -42,7 +42,7 @@ import java.util.Set;
  */
 final class RejectionScope {
     /** The number of address spaces or pages that fit in the bitmap. */
-    static final int MOST = Long.SIZE;
+    static final int MAX = Long.SIZE;
 
     private static final Set<Rejection> OF_MM = EnumSet.of(NO_SUCH_MM, NO_SUCH_CALL, MMAP_LOCKED, LAST_MM);
     private static final Set<Rejection> OF_PAGE = EnumSet.of(
@@ -73,19 +73,19 @@ final class RejectionScope {
     static int subject(OpKind kind, Op op) {
         Object first = kind.args().isEmpty() ? null : kind.args().get(0).of(op);
         boolean tells = first instanceof MmId || first instanceof Pfn;
-        return tells && first instanceof Id id && id.index() < MOST ? id.index() : -1;
+        return tells && first instanceof Id id && id.index() < MAX ? id.index() : -1;
     }
 
     /**
      * Whether the rejection applies to all operations of this kind on the same address space or page. A folio split to
      * order 0 may succeed where a split to a higher order is rejected.
      */
-    static boolean says(OpKind kind, Op op, Rejection reason) {
-        return says(kind, reason) && !(op instanceof Split split && (split.into() > 0 || split.uneven()));
+    static boolean coversAll(OpKind kind, Op op, Rejection reason) {
+        return coversAll(kind, reason) && !(op instanceof Split split && (split.into() > 0 || split.uneven()));
     }
 
     /** Whether the reason can depend on the first argument alone for this kind of operation. */
-    static boolean says(OpKind kind, Rejection reason) {
+    static boolean coversAll(OpKind kind, Rejection reason) {
         Class<?> first = kind.args().get(0).type();
         return first == MmId.class ? OF_MM.contains(reason) : first == Pfn.class && OF_PAGE.contains(reason);
     }

@@ -14,7 +14,7 @@ final class Weights {
     private Weights() {}
 
     /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
-    private static final int MEANWHILE = 4;
+    private static final int RACE_FACTOR = 4;
 
     /** Whether the operation finishes a multi-step call. Such steps are rare in runs that favour races. */
     static boolean ends(OpKind kind) {
@@ -22,11 +22,11 @@ final class Weights {
     }
 
     /** The weight in a cleanup run, which finishes pending work and occasionally ends a process or frees its memory. */
-    static int tidying(OpKind kind) {
+    static int cleanup(OpKind kind) {
         return switch (kind.facts().ends()) {
             case NOTHING -> 0;
             case MEMORY -> 1;
-            case CALL, WORK -> Operation.USUAL;
+            case CALL, WORK -> Operation.DEFAULT;
         };
     }
 
@@ -36,8 +36,8 @@ final class Weights {
     }
 
     /** The weight in a run that favours races by leaving calls unfinished. */
-    static int withOverlaps(OpKind kind) {
-        return ends(kind) ? 1 : MEANWHILE * of(kind);
+    static int withRaces(OpKind kind) {
+        return ends(kind) ? 1 : RACE_FACTOR * of(kind);
     }
 
     /** The default weight of an operation, at least 1. */
@@ -70,8 +70,8 @@ final class Weights {
                     NOT_UNDER_WRITEBACK,
                     SWAP_NOT_ON,
                     SWAP_NOT_OFF,
-                    SWAP_NOT_LEAVING,
-                    SLOT_NOT_RETURNING,
+                    NO_SWAPOFF_RUNNING,
+                    NOT_IN_SLOT_CACHE,
                     SLOT_UNUSED,
                     NOT_MIGRATING,
                     FILE_BACKED,

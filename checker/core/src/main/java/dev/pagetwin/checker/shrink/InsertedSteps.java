@@ -15,7 +15,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * make other steps redundant. Tries only operations whose preconditions hold.
  */
 final class InsertedSteps {
-    private static final int PLAINEST = 1;
+    private static final int SIMPLEST = 1;
 
     /** Covers both values of a boolean. */
     private static final int BOTH = 2;
@@ -64,7 +64,7 @@ final class InsertedSteps {
     /** Tries each candidate operation at each position. */
     private boolean around(ShortestRun best, List<Op> rest) {
         boolean taken = false;
-        List<Op> pool = pool(best.ops(), PLAINEST);
+        List<Op> pool = pool(best.ops(), SIMPLEST);
         Machine machine = Machine.boot(bounds);
         for (int place = 0; place <= rest.size() && !best.exhausted(); place++) {
             for (Op op : pool) {
@@ -79,8 +79,8 @@ final class InsertedSteps {
         return taken;
     }
 
-    /** All operations on the ids in use, with the {@code plainest} simplest values of each other argument. */
-    private List<Op> pool(List<Op> ops, int plainest) {
+    /** All operations on the ids in use, with the {@code simplest} simplest values of each other argument. */
+    private List<Op> pool(List<Op> ops, int simplest) {
         List<Id> ids = Edit.ids(ops);
         List<Op> pool = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -88,7 +88,7 @@ final class InsertedSteps {
             for (OpKind.Arg arg : kind.args()) {
                 List<List<@Nullable Object>> longer = new ArrayList<>();
                 for (List<@Nullable Object> row : rows) {
-                    for (@Nullable Object value : values(arg, ids, plainest)) {
+                    for (@Nullable Object value : values(arg, ids, simplest)) {
                         List<@Nullable Object> next = new ArrayList<>(row);
                         next.add(value);
                         longer.add(next);
@@ -101,9 +101,9 @@ final class InsertedSteps {
         return pool;
     }
 
-    private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int plainest) {
+    private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int simplest) {
         if (!Simplicity.isId(arg)) {
-            return simplicity.values(arg).stream().limit(plainest).toList();
+            return simplicity.values(arg).stream().limit(simplest).toList();
         }
         return ids.stream().filter(arg.type()::isInstance).toList();
     }

@@ -33,7 +33,7 @@ public final class Minimiser {
                 values::one,
                 values::everywhere,
                 new Reorder(simplicity)::run);
-        List<Pass> dear = List.of(
+        List<Pass> expensive = List.of(
                 Drop::ranges,
                 Drop::few,
                 values::two,
@@ -43,7 +43,7 @@ public final class Minimiser {
                 new CombinedEdits(values)::run);
         boolean again = true;
         while (again) {
-            again = any(cheap, best) || first(dear, best);
+            again = any(cheap, best) || first(expensive, best);
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
     }

@@ -50,9 +50,9 @@ final class Simplicity {
     /** The rank of an operation's argument. */
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
-        List<@Nullable Object> plainest = values(arg);
-        for (int rank = 0; rank < plainest.size(); rank++) {
-            if (Objects.equals(plainest.get(rank), value)) {
+        List<@Nullable Object> simplest = values(arg);
+        for (int rank = 0; rank < simplest.size(); rank++) {
+            if (Objects.equals(simplest.get(rank), value)) {
                 return rank;
             }
         }

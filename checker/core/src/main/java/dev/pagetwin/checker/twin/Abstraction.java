@@ -74,7 +74,7 @@ final class Abstraction {
     private final KernelView view;
     private final byte[] tags;
     private final byte[] packed;
-    private final HiddenState residue;
+    private final HiddenState hiddenState;
     private boolean narrow;
 
     Abstraction(KernelView view, Window window) {
@@ -83,7 +83,7 @@ final class Abstraction {
         Bounds bounds = window.bounds();
         this.tags = new byte[bounds.granules()];
         this.packed = new byte[window.geometry().tagBytes()];
-        this.residue = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
+        this.hiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
     }
 
     /** Decodes the implementation's return code. */
@@ -108,7 +108,7 @@ final class Abstraction {
                         PteCodec.isZero(word) ? zeroPage(window) : Pfn.of(window.frameOut(PteCodec.pfn(word))),
                         PteCodec.isCont(word),
                         PteCodec.prot(word) == Prot.RW,
-                        PteCodec.lets(word),
+                        PteCodec.permits(word),
                         PteCodec.isTagged(word));
     }
 
@@ -154,18 +154,18 @@ final class Abstraction {
     }
 
     /** The implementation state that is not compared. */
-    HiddenState residue() {
+    HiddenState hiddenState() {
         for (int pfn = 0; pfn < window.bounds().pages(); pfn++) {
             for (int granule = 0; granule < tags.length; granule++) {
-                residue.setTag(pfn, granule, view.tagMemory(window.frameIn(pfn), granule));
+                hiddenState.setTag(pfn, granule, view.tagMemory(window.frameIn(pfn), granule));
             }
         }
         for (int slot = 0; slot < window.bounds().slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            boolean kept = view.dueTags(-1, -1, window.slotIn(slot), tags);
-            residue.setSlot(slot, kept, tags, view.slotData(window.slotIn(slot)));
+            boolean kept = view.expectedTags(-1, -1, window.slotIn(slot), tags);
+            hiddenState.setSlot(slot, kept, tags, view.slotData(window.slotIn(slot)));
         }
-        return residue;
+        return hiddenState;
     }
 
     /** The implementation's state, with the specification's ghost state. */
@@ -183,8 +183,8 @@ final class Abstraction {
     }
 
     /** The implementation's reference counts and leaked saved tags. */
-    Accounting ledger(Machine spec) {
-        List<String> orphans = orphans();
+    Accounting accounting(Machine spec) {
+        List<String> leakedTags = leakedTags();
         return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(window.n(id))),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(window.n(id))),
@@ -192,7 +192,7 @@ final class Abstraction {
                 IdMap.of(
                         spec.managed() ? spec.bounds().pfns() : List.of(),
                         id -> view.blockAround(window.n(id)) == window.n(id) ? view.blockUsers(window.n(id)) : null),
-                List.copyOf(orphans));
+                List.copyOf(leakedTags));
     }
 
     /** Limits the search for leaked saved tags to the {@link Window}'s slots; a full scan of a large kernel is slow. */
@@ -200,27 +200,27 @@ final class Abstraction {
         narrow = value;
     }
 
-    private List<String> orphans() {
-        List<String> orphans = new ArrayList<>();
+    private List<String> leakedTags() {
+        List<String> leakedTags = new ArrayList<>();
         if (!narrow) {
-            view.orphans(words -> orphans.add(window.words(words)));
-            return orphans;
+            view.leakedTags(words -> leakedTags.add(window.words(words)));
+            return leakedTags;
         }
         for (int slot = 0; slot < window.bounds().slots(); slot++) {
-            if (view.orphan(window.slotIn(slot))) {
-                orphans.add("saved tags of slot s" + slot + ", which is free");
+            if (view.hasLeakedTags(window.slotIn(slot))) {
+                leakedTags.add("saved tags of slot s" + slot + ", which is free");
             }
         }
-        return orphans;
+        return leakedTags;
     }
 
     // ---- comparison by component
 
     /**
-     * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #ledger} match too;
-     * false is inconclusive.
+     * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #accounting} match
+     * too; false is inconclusive.
      */
-    boolean agreesPlainly(Machine spec, ReferenceCounts counted) {
+    boolean matchesExactly(Machine spec, ReferenceCounts counted) {
         for (MmId id : spec.bounds().mmIds()) {
             if (!agreesOnMm(id, spec)) {
                 return false;
@@ -288,7 +288,8 @@ final class Abstraction {
         for (SlotId id : spec.bounds().slotIds()) {
             Slot twin = spec.slot(id);
             if (twin.state() != view.slotState(window.n(id))
-                    || !(twin.state() == SlotState.IN_USE ? due(id, spec) : spec.blank()).equals(twin.due())) {
+                    || !(twin.state() == SlotState.IN_USE ? expected(id, spec) : spec.blank())
+                            .equals(twin.expected())) {
                 return false;
             }
         }
@@ -297,7 +298,7 @@ final class Abstraction {
                 return false;
             }
         }
-        return orphans().isEmpty();
+        return leakedTags().isEmpty();
     }
 
     /** Whether the implementation's counters have the expected values. */
@@ -407,7 +408,7 @@ final class Abstraction {
             Pte.Present entry = exact.age() == AccessFlag.UNKNOWN ? marked.withAge(AccessFlag.UNKNOWN) : marked;
             boolean wide = view.folds()
                     && entry.withAge(exact.age()).equals(exact.withDirty(true))
-                    && spec.writtenInPart(mm, entry.page());
+                    && spec.anyPteDirty(mm, entry.page());
             return wide ? entry.withDirty(exact.dirty()) : entry;
         }
         return pte;
@@ -519,18 +520,18 @@ final class Abstraction {
             return spec.mms()
                     .any(mm -> mm.call() instanceof Call.SwappingIn s && !s.bypass() && Objects.equals(id, s.page()));
         }
-        Page due = spec.slot(slot).due();
-        return due.tagged() && due.tags().equals(page.tags());
+        Page expected = spec.slot(slot).expected();
+        return expected.tagged() && expected.tags().equals(page.tags());
     }
 
     /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
     private static Pfn partner(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
-            return spec.broughtBack(id);
+            return spec.migrationTarget(id);
         }
         Pfn head = spec.head(id);
         Pfn source = spec.folios()
-                .first(folio -> folio.undecided() && folio.destination().equals(head));
+                .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
         return source == null ? id : source.plus(id.index() - head.index());
     }
 
@@ -548,17 +549,17 @@ final class Abstraction {
 
     private Slot slot(SlotId id, Machine spec) {
         SlotState state = view.slotState(window.n(id));
-        return new Slot(state, state == SlotState.IN_USE ? due(id, spec) : spec.blank());
+        return new Slot(state, state == SlotState.IN_USE ? expected(id, spec) : spec.blank());
     }
 
     /** The content that swap-in would return. Checks every user of the slot and returns the first mismatch, if any. */
-    private Page due(SlotId id, Machine spec) {
-        Page expected = spec.slot(id).due();
+    private Page expected(SlotId id, Machine spec) {
+        Page expected = spec.slot(id).expected();
         for (MmId mm : spec.bounds().mmIds()) {
             for (Va va : spec.bounds().vaIds()) {
                 if (names(mm, va, id)) {
-                    boolean has = view.dueTags(window.n(mm), window.n(va), window.n(id), tags);
-                    Page answer = due(has, id, expected);
+                    boolean has = view.expectedTags(window.n(mm), window.n(va), window.n(id), tags);
+                    Page answer = expected(has, id, expected);
                     if (!answer.equals(expected)) {
                         return answer;
                     }
@@ -567,8 +568,8 @@ final class Abstraction {
         }
         for (Offset offset : spec.bounds().offsetIds()) {
             if (view.fileSlot(window.n(offset)) == window.n(id)) {
-                boolean has = view.dueFileTags(window.n(offset), window.n(id), tags);
-                Page answer = due(has, id, expected);
+                boolean has = view.expectedFileTags(window.n(offset), window.n(id), tags);
+                Page answer = expected(has, id, expected);
                 if (!answer.equals(expected)) {
                     return answer;
                 }
@@ -584,7 +585,7 @@ final class Abstraction {
     }
 
     /** The content that swap-in would return; {@code has} says whether saved tags were read into {@link #tags}. */
-    private Page due(boolean has, SlotId slot, Page expected) {
+    private Page expected(boolean has, SlotId slot, Page expected) {
         int cached = view.cachedAt(window.n(slot));
         Page data = expected.withData(cached < 0 ? view.slotData(window.n(slot)) : 0);
         if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {

@@ -21,11 +21,12 @@ import java.util.Map;
  */
 public final class Binding {
     private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
-    private static final MethodType ASK = MethodType.methodType(long.class, Kernel.class, Window.class, Op.class);
+    private static final MethodType HANDLE_TYPE =
+            MethodType.methodType(long.class, Kernel.class, Window.class, Op.class);
     private static final Map<Class<? extends Op>, MethodHandle> METHODS = new HashMap<>();
 
     /** The binding error, or empty. */
-    private static final String MISFIT = bindAll();
+    private static final String BINDING_ERROR = bindAll();
 
     private final Op op;
     private final MethodHandle method;
@@ -54,8 +55,8 @@ public final class Binding {
 
     /** @throws IllegalStateException if any operation has no matching method */
     static void check() {
-        if (!MISFIT.isEmpty()) {
-            throw new IllegalStateException(MISFIT);
+        if (!BINDING_ERROR.isEmpty()) {
+            throw new IllegalStateException(BINDING_ERROR);
         }
     }
 
@@ -101,23 +102,23 @@ public final class Binding {
                 LOOKUP.unreflectGetter(path).asType(MethodType.methodType(method.getDeclaringClass(), Kernel.class));
         MethodHandle call = MethodHandles.filterArguments(LOOKUP.unreflect(method), 0, receiver);
         // Each argument is computed from (window, operation); the permutation merges these pairs into one.
-        RecordComponent[] said = type.getRecordComponents();
-        int[] order = new int[1 + 2 * said.length];
-        for (int i = said.length - 1; i >= 0; i--) {
-            call = MethodHandles.collectArguments(call, 1 + i, argument(said[i], method, i));
+        RecordComponent[] components = type.getRecordComponents();
+        int[] order = new int[1 + 2 * components.length];
+        for (int i = components.length - 1; i >= 0; i--) {
+            call = MethodHandles.collectArguments(call, 1 + i, argument(components[i], method, i));
             order[1 + 2 * i] = 1;
             order[2 + 2 * i] = 2;
         }
         MethodType once = MethodType.methodType(long.class, Kernel.class, Window.class, type);
-        return MethodHandles.permuteArguments(call, once, order).asType(ASK);
+        return MethodHandles.permuteArguments(call, once, order).asType(HANDLE_TYPE);
     }
 
     /** A handle that computes one method argument from the window and the operation. */
-    private static MethodHandle argument(RecordComponent said, Method method, int i)
+    private static MethodHandle argument(RecordComponent components, Method method, int i)
             throws ReflectiveOperationException {
-        Class<?> from = said.getType();
+        Class<?> from = components.getType();
         Class<?> to = method.getParameterTypes()[i];
-        MethodHandle value = LOOKUP.unreflect(said.getAccessor());
+        MethodHandle value = LOOKUP.unreflect(components.getAccessor());
         if (Id.class.isAssignableFrom(from) && to == int.class) {
             MethodHandle number = LOOKUP.findVirtual(Window.class, "n", MethodType.methodType(int.class, from));
             return MethodHandles.filterArguments(number, 1, value);
@@ -129,7 +130,7 @@ public final class Binding {
             MethodType type = MethodType.methodType(int.class);
             value = MethodHandles.filterReturnValue(value, LOOKUP.findVirtual(from, "ordinal", type));
         } else if (from != to) {
-            throw new IllegalArgumentException(method + " does not take " + said);
+            throw new IllegalArgumentException(method + " does not take " + components);
         }
         return MethodHandles.dropArguments(value, 0, Window.class);
     }

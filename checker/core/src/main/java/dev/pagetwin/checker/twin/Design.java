@@ -17,12 +17,12 @@ public interface Design {
     /**
      * Whether the design's only extra state is one set of saved tags per swap slot. Symmetry reduction requires this.
      */
-    default boolean keepsRecordsBySlot() {
+    default boolean savesTagsBySlot() {
         return true;
     }
 
     /** Whether the design's code is exercised within these bounds. */
-    default boolean matters(Bounds bounds) {
+    default boolean isExercised(Bounds bounds) {
         return true;
     }
 

@@ -11,13 +11,13 @@ import java.util.List;
  * @param broken the violated invariants and hardware event monitors, in catalogue order
  */
 public record Divergence(FailureClass failure, int step, List<Difference> differences, List<String> broken) {
-    /** The notice printed with a possible information leak; see {@link #showsWhatIsNotTheirs}. */
-    public static final String TELL_FIRST =
+    /** The notice printed with a possible information leak; see {@link #leaksInformation}. */
+    public static final String DISCLOSURE_NOTICE =
             "User space reads a value that it did not store. If a released kernel does this, "
                     + "report it to security@kernel.org first.";
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
-    public boolean showsWhatIsNotTheirs() {
+    public boolean leaksInformation() {
         return broken.contains("NoStaleTags")
                 || differences.stream()
                         .anyMatch(one -> one.path().equals("result")

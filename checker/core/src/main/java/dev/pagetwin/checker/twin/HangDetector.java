@@ -7,13 +7,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Detects hangs in a user's design by counting its loop iterations and method calls in each step. */
 public final class HangDetector {
     /** The base limit per step. Each swap slot adds {@link #OF_SLOT}, since a design may scan them all. */
-    private static final int MOST = 1_000_000;
+    private static final int MAX = 1_000_000;
 
     private static final int OF_SLOT = 16;
 
     private static final ThreadLocal<@Nullable HangDetector> OF_THREAD = new ThreadLocal<>();
 
-    private long left = MOST;
+    private long left = MAX;
 
     private HangDetector() {}
 
@@ -37,7 +37,7 @@ public final class HangDetector {
 
     /** Resets the limit for a new step in a kernel with this many swap slots. */
     static void begin(int slots) {
-        ofThread().left = MOST + (long) OF_SLOT * slots;
+        ofThread().left = MAX + (long) OF_SLOT * slots;
     }
 
     /** Called by instrumented code on method entry and before each backward jump. */

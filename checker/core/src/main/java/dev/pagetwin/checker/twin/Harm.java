@@ -27,55 +27,55 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Harm(String property, String words) {
     /** The first user-visible violation after a step, or null. */
-    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Accounting ledger) {
+    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Accounting accounting) {
         for (Invariant invariant : Invariants.ALL) {
             if (!invariant.harm().isEmpty()) {
-                Checks reach = new Checks();
-                invariant.judge(after, ledger, reach);
-                if (!reach.broken().isEmpty()) {
-                    return told(invariant.name(), invariant.harm(), reach);
+                Checks checks = new Checks();
+                invariant.judge(after, accounting, checks);
+                if (!checks.broken().isEmpty()) {
+                    return describe(invariant.name(), invariant.harm(), checks);
                 }
             }
         }
         for (Monitor monitor : Monitor.ALL) {
             if (!monitor.harm().isEmpty()) {
-                Checks reach = new Checks();
-                monitor.judge(before, events, reach);
-                if (!reach.broken().isEmpty()) {
-                    return told(monitor.name(), monitor.harm(), reach);
+                Checks checks = new Checks();
+                monitor.judge(before, events, checks);
+                if (!checks.broken().isEmpty()) {
+                    return describe(monitor.name(), monitor.harm(), checks);
                 }
             }
         }
-        Harm kept = leak(after, ledger);
+        Harm kept = leak(after, accounting);
         return kept == null ? unchecked(after) : kept;
     }
 
     /**
      * The potential effect of a step that has caused no loss yet, or null.
      *
-     * @param due the specification's state after the step
+     * @param expected the specification's state after the step
      * @param alike whether the step's results matched
      */
-    static @Nullable Harm risk(Machine before, Machine due, Machine after, Accounting ledger, boolean alike) {
+    static @Nullable Harm risk(Machine before, Machine expected, Machine after, Accounting accounting, boolean alike) {
         for (Invariant invariant : Invariants.ALL) {
-            Checks reach = new Checks();
+            Checks checks = new Checks();
             if (!invariant.risk().isEmpty()) {
-                invariant.judge(after, ledger, reach);
+                invariant.judge(after, accounting, checks);
             }
-            if (!reach.broken().isEmpty()) {
-                return told(invariant.name(), invariant.risk(), reach);
+            if (!checks.broken().isEmpty()) {
+                return describe(invariant.name(), invariant.risk(), checks);
             }
         }
-        Harm device = device(before, due, after);
-        Harm stored = device == null ? unwritten(due, after) : device;
-        return stored == null && alike ? frame(due, after) : stored;
+        Harm device = device(before, expected, after);
+        Harm stored = device == null ? unwritten(expected, after) : device;
+        return stored == null && alike ? frame(expected, after) : stored;
     }
 
     /** Finds a mapping whose attributes differ from those requested. */
-    private static @Nullable Harm device(Machine before, Machine due, Machine after) {
+    private static @Nullable Harm device(Machine before, Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
             Mm is = after.mm(id);
-            Mm should = due.mms().has(id) ? due.mm(id) : is;
+            Mm should = expected.mms().has(id) ? expected.mm(id) : is;
             for (Va va : is.vmas().keys()) {
                 Vma vma = is.vmas().at(va);
                 boolean taken = vma.locked()
@@ -103,14 +103,14 @@ public record Harm(String property, String words) {
     /**
      * Finds a page that is treated as clean although the specification would write it to swap before freeing it.
      *
-     * @param due the specification's state after the step
+     * @param expected the specification's state after the step
      */
-    private static @Nullable Harm unwritten(Machine due, Machine after) {
+    private static @Nullable Harm unwritten(Machine expected, Machine after) {
         for (MmId id : after.mms().keys()) {
-            for (Va va : due.mms().has(id) ? after.mm(id).ptes().keys() : List.<Va>of()) {
-                Pfn should = place(due, due.mm(id).ptes().get(va));
+            for (Va va : expected.mms().has(id) ? after.mm(id).ptes().keys() : List.<Va>of()) {
+                Pfn should = place(expected, expected.mm(id).ptes().get(va));
                 Pfn is = place(after, after.mm(id).ptes().at(va));
-                boolean newer = should != null && isDirty(due, should);
+                boolean newer = should != null && isDirty(expected, should);
                 boolean passes = is == null ? after.mm(id).ptes().at(va) instanceof Pte.Swap : !isDirty(after, is);
                 if (newer && passes) {
                     return new Harm(
@@ -127,9 +127,9 @@ public record Harm(String property, String words) {
     private static @Nullable Pfn place(Machine m, @Nullable Pte pte) {
         Pfn page = pte instanceof Pte.Present entry
                 ? entry.page()
-                : pte instanceof Pte.Swap away
-                        ? m.cachedAt(away.slot())
-                        : pte instanceof Pte.Migration moving ? m.broughtBack(moving.page()) : null;
+                : pte instanceof Pte.Swap nonPresent
+                        ? m.cachedAt(nonPresent.slot())
+                        : pte instanceof Pte.Migration moving ? m.migrationTarget(moving.page()) : null;
         return page == null || m.free(page) ? null : m.head(page);
     }
 
@@ -142,16 +142,16 @@ public record Harm(String property, String words) {
     }
 
     /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
-    private static @Nullable Harm frame(Machine due, Machine after) {
+    private static @Nullable Harm frame(Machine expected, Machine after) {
         boolean quiet = !after.mms().any(mm -> mm.call() != null);
-        for (Pfn page : due.folios().keys()) {
-            Folio should = due.folio(page);
+        for (Pfn page : expected.folios().keys()) {
+            Folio should = expected.folio(page);
             Folio is = after.folios().get(page);
             String what = is == null
                     ? after.free(page) ? " is freed while still in use" : ""
                     : quiet && is.locked() && !should.locked()
                             ? " is never unlocked, so its waiters hang"
-                            : isDirty(due, page) && !isDirty(after, page)
+                            : isDirty(expected, page) && !isDirty(after, page)
                                     ? " is wrongly marked clean, so reclaim may discard its content"
                                     : "";
             if (!what.isEmpty()) {
@@ -184,8 +184,8 @@ public record Harm(String property, String words) {
     }
 
     /** A wrong value returned to user space. */
-    static Harm read(String call, String due, String answer) {
-        return new Harm("Agreement", call + " should return " + due + ", but returns " + answer);
+    static Harm read(String call, String expected, String answer) {
+        return new Harm("Agreement", call + " should return " + expected + ", but returns " + answer);
     }
 
     /** A page taken away despite an extra reference. */
@@ -195,10 +195,10 @@ public record Harm(String property, String words) {
 
     /** Finds a page, swap slot or tag storage block that leaks because its count is too high. */
     private static @Nullable Harm leak(Machine m, Accounting counted) {
-        Accounting due = Accounting.of(m);
-        Object page = tooMany(due.references(), counted.references());
-        Object slot = tooMany(due.users(), counted.users());
-        Object block = tooMany(due.storageUsers(), counted.storageUsers());
+        Accounting expected = Accounting.of(m);
+        Object page = tooMany(expected.references(), counted.references());
+        Object slot = tooMany(expected.users(), counted.users());
+        Object block = tooMany(expected.storageUsers(), counted.storageUsers());
         if (page != null) {
             return new Harm("RefcountMatchesReferences", "page frame " + page + " leaks: it is never freed");
         }
@@ -212,17 +212,17 @@ public record Harm(String property, String words) {
                         "tag storage block " + block + " leaks: it is never reused for data");
     }
 
-    private static <K extends Id> @Nullable K tooMany(IdMap<K, Integer> due, IdMap<K, Integer> counted) {
+    private static <K extends Id> @Nullable K tooMany(IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
         for (K id : counted.keys()) {
-            if (counted.at(id) > (due.has(id) ? due.at(id) : 0)) {
+            if (counted.at(id) > (expected.has(id) ? expected.at(id) : 0)) {
                 return id;
             }
         }
         return null;
     }
 
-    private static Harm told(String property, String words, Checks reach) {
-        String place = reach.broken().get(0);
+    private static Harm describe(String property, String words, Checks checks) {
+        String place = checks.broken().get(0);
         int gap = words.contains("{1}") ? place.indexOf(' ') : -1;
         return new Harm(
                 property,

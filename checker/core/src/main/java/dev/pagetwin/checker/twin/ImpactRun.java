@@ -92,7 +92,7 @@ public final class ImpactRun {
         }
         try {
             Machine now = other.implMachine(stored);
-            return new ImpactRun(other, now, Harm.of(before, other.events(), now, other.implLedger(stored)));
+            return new ImpactRun(other, now, Harm.of(before, other.events(), now, other.implAccounting(stored)));
         } catch (RuntimeException e) {
             // The state is too corrupt to evaluate.
             return null;
@@ -111,19 +111,19 @@ public final class ImpactRun {
         if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
             return null;
         }
-        String due = twin.result().text();
-        String answer = answer(divergence, due);
+        String expected = twin.result().text();
+        String answer = answer(divergence, expected);
         StepChecker other = twin.checker();
         try {
             Machine now = other.implMachine(twin.machine());
             // Retrying from an earlier state is a livelock.
             if (answer.equals(AGAIN)
-                    && !due.equals(AGAIN)
+                    && !expected.equals(AGAIN)
                     && seen.stream().anyMatch(then -> other.implMachine(then).equals(then))) {
                 return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
-            boolean alike = answer.equals(due) || (answer.startsWith("failed") && due.startsWith("failed"));
-            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implLedger(now), alike);
+            boolean alike = answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
+            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implAccounting(now), alike);
         } catch (RuntimeException e) {
             // The state is too corrupt to evaluate.
             return null;
@@ -131,12 +131,12 @@ public final class ImpactRun {
     }
 
     /** The implementation's result, given the expected one. */
-    private static String answer(Divergence divergence, String due) {
+    private static String answer(Divergence divergence, String expected) {
         return divergence.differences().stream()
                 .filter(one -> one.path().equals("result"))
                 .map(Difference::impl)
                 .findFirst()
-                .orElse(due);
+                .orElse(expected);
     }
 
     /** Whether the operation simulates an extra page reference held outside the model. */

@@ -48,14 +48,14 @@ final class IncrementalComparison {
     }
 
     /** The counters of a state, as {@link Accounting#of} gives them. */
-    Accounting ledger(Machine m) {
+    Accounting accounting(Machine m) {
         counted.count(m);
-        return counted.ledger();
+        return counted.accounting();
     }
 
     /** The step's first write outside the {@link Window}, or null. */
     @Nullable
-    Difference astray() {
+    Difference outOfWindowWrite() {
         for (int i = 0; i < touched.mms() && !touched.overflowed(); i++) {
             int mm = touched.mmAt(i);
             if (mm < window.mm() || mm >= window.mm() + mms.length) {

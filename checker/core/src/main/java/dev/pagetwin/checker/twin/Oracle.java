@@ -30,7 +30,7 @@ public final class Oracle {
     /** The last state checked; cached because many steps change nothing. */
     private @Nullable Machine judged;
 
-    private @Nullable Accounting judgedLedger;
+    private @Nullable Accounting judgedAccounting;
     private List<String> judgedBroken = List.of();
     private final long[] reached = new long[Invariants.ALL.size()];
 
@@ -39,33 +39,33 @@ public final class Oracle {
         ReferenceCounts all = counted == null ? new ReferenceCounts(m.bounds()) : counted;
         counted = all;
         all.count(m);
-        return judge(m, all.ledger());
+        return judge(m, all.accounting());
     }
 
     /** The names of the violated invariants, in catalogue order. */
-    public List<String> judge(Machine m, Accounting ledger) {
-        if (m == judged && Objects.equals(ledger, judgedLedger)) {
+    public List<String> judge(Machine m, Accounting accounting) {
+        if (m == judged && Objects.equals(accounting, judgedAccounting)) {
             for (int i = 0; i < invariants.length; i++) {
                 invariants[i] += reached[i];
             }
             return new ArrayList<>(judgedBroken);
         }
-        List<String> broken = broken(m, ledger);
+        List<String> broken = broken(m, accounting);
         judged = m;
-        judgedLedger = ledger;
+        judgedAccounting = accounting;
         judgedBroken = List.copyOf(broken);
         return broken;
     }
 
-    private List<String> broken(Machine m, Accounting ledger) {
+    private List<String> broken(Machine m, Accounting accounting) {
         List<String> broken = new ArrayList<>();
         for (int i = 0; i < invariants.length; i++) {
             Invariant invariant = Invariants.ALL.get(i);
-            Checks reach = new Checks();
-            invariant.judge(m, ledger, reach);
-            reached[i] = reach.reached();
+            Checks checks = new Checks();
+            invariant.judge(m, accounting, checks);
+            reached[i] = checks.reached();
             invariants[i] += reached[i];
-            if (!reach.broken().isEmpty()) {
+            if (!checks.broken().isEmpty()) {
                 broken.add(invariant.name());
             }
         }
@@ -81,12 +81,12 @@ public final class Oracle {
         BlockChange.count(events, blocks);
         for (int i = 0; i < monitors.length; i++) {
             Monitor monitor = Monitor.ALL.get(i);
-            Checks reach = new Checks();
-            monitor.judge(before, events, reach);
-            monitors[i] += reach.reached();
-            met[i] = reach.reached() > 0;
-            monitored += reach.reached();
-            if (!reach.broken().isEmpty()) {
+            Checks checks = new Checks();
+            monitor.judge(before, events, checks);
+            monitors[i] += checks.reached();
+            met[i] = checks.reached() > 0;
+            monitored += checks.reached();
+            if (!checks.broken().isEmpty()) {
                 broken.add(monitor.name());
             }
         }
@@ -94,7 +94,7 @@ public final class Oracle {
     }
 
     /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
-    public long premises(int invariant) {
+    public long preconditions(int invariant) {
         return invariants[invariant];
     }
 

@@ -112,7 +112,7 @@ public final class OracleChecks {
     }
 
     /** Expands a check name, or a group name such as {@code invariants}, to check names. */
-    public static List<String> meant(String word) {
+    public static List<String> expandName(String word) {
         return ALL.stream()
                 .filter(part -> part.name().equals(word)
                         || (ValueText.text(part.kind()) + "s").equals(word)
@@ -122,7 +122,7 @@ public final class OracleChecks {
     }
 
     /** The names of the checks that would each have detected this divergence alone. */
-    public static Set<String> speaking(Divergence divergence) {
+    public static Set<String> detecting(Divergence divergence) {
         Set<String> names = new LinkedHashSet<>();
         divergence.differences().forEach(difference -> names.add(of(difference.path())));
         names.addAll(divergence.broken());

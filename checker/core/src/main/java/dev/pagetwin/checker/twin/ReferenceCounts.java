@@ -90,7 +90,7 @@ final class ReferenceCounts {
     }
 
     /** The counts as a {@link Accounting} with no leaked tags. */
-    Accounting ledger() {
+    Accounting accounting() {
         return new Accounting(
                 IdMap.of(pages, id -> references(id.index())),
                 IdMap.of(pages, id -> mappings[id.index()]),

@@ -31,7 +31,7 @@ public record SpareCapacity(int mms, int vas, int frames, int devices, int slots
         int va = up(vas, Math.max(folio, b.contPtes()));
         int offset = b.offsets() == 0 ? 0 : offsets;
         boolean whole = b.slots() % folio == 0;
-        int others = whole ? Math.min(devices, Geometry.MOST_DEVICES - b.devices()) : 0;
+        int others = whole ? Math.min(devices, Geometry.MAX_DEVICES - b.devices()) : 0;
         int places = b.slots() / b.devices();
         int slotsPerDevice = up(slots, folio) + places;
         int device = random.nextInt(others + 1);

@@ -44,7 +44,7 @@ public final class StepChecker {
     }
 
     /** Runs background load without recording its events. */
-    public void aside(Runnable background) {
+    public void inBackground(Runnable background) {
         kernel.setListener(null);
         kernel.setTouched(null);
         background.run();
@@ -147,13 +147,13 @@ public final class StepChecker {
     }
 
     /** The implementation's current reference counts and leaked saved tags. */
-    public Accounting implLedger(Machine spec) {
-        return abstraction.ledger(spec);
+    public Accounting implAccounting(Machine spec) {
+        return abstraction.accounting(spec);
     }
 
     /** Implementation state that the specification does not model. */
-    public HiddenState residue() {
-        return abstraction.residue();
+    public HiddenState hiddenState() {
+        return abstraction.hiddenState();
     }
 
     /** The raw PTEs, keyed by mm and virtual page. */
@@ -256,14 +256,14 @@ public final class StepChecker {
 
     /** Reads the implementation's state after a step and collects differences. Untouched state is assumed to match. */
     private Observed after(Machine before, Machine machine, boolean states, List<Difference> differences) {
-        Difference astray = increment == null ? null : increment.astray();
-        if (increment != null && !states && astray == null && increment.agrees(before, machine)) {
-            return new Observed(machine, increment.ledger(machine));
+        Difference outOfWindowWrite = increment == null ? null : increment.outOfWindowWrite();
+        if (increment != null && !states && outOfWindowWrite == null && increment.agrees(before, machine)) {
+            return new Observed(machine, increment.accounting(machine));
         }
         Observed after = observe(machine);
         differences.addAll(differences("", machine, after));
-        if (astray != null) {
-            note(astray, differences);
+        if (outOfWindowWrite != null) {
+            note(outOfWindowWrite, differences);
         }
         return after;
     }
@@ -297,7 +297,7 @@ public final class StepChecker {
      * Runs a step and returns whether its result and hardware events are correct. If not, call {@link #step} from the
      * same state for details.
      */
-    public boolean isAnswered(Binding op, Machine before, Outcome spec) {
+    public boolean resultMatches(Binding op, Machine before, Outcome spec) {
         events.clear();
         try {
             boolean same = Abstraction.result(op.ask(kernel, window)).equals(spec.result());
@@ -315,9 +315,9 @@ public final class StepChecker {
     public boolean isConsistent(Machine spec) {
         try {
             counted.count(spec);
-            boolean agrees = abstraction.agreesPlainly(spec, counted)
+            boolean agrees = abstraction.matchesExactly(spec, counted)
                     || (abstraction.machine(spec).equals(spec)
-                            && abstraction.ledger(spec).equals(counted.ledger()));
+                            && abstraction.accounting(spec).equals(counted.accounting()));
             if (agrees) {
                 kernel.checkRep();
             }
@@ -369,19 +369,19 @@ public final class StepChecker {
     }
 
     /** The implementation's state as read by {@link Abstraction}. */
-    private record Observed(Machine machine, Accounting ledger) {}
+    private record Observed(Machine machine, Accounting accounting) {}
 
     private Observed observe(Machine spec) {
-        return new Observed(abstraction.machine(spec), abstraction.ledger(spec));
+        return new Observed(abstraction.machine(spec), abstraction.accounting(spec));
     }
 
     private List<Difference> differences(String prefix, Machine spec, Observed impl) {
         Accounting derived = Accounting.of(spec);
-        if (impl.machine().equals(spec) && impl.ledger().equals(derived)) {
+        if (impl.machine().equals(spec) && impl.accounting().equals(derived)) {
             return List.of();
         }
         List<Difference> found = new ArrayList<>(TreeDiff.between(spec, impl.machine()));
-        found.addAll(TreeDiff.between(derived, impl.ledger()));
+        found.addAll(TreeDiff.between(derived, impl.accounting()));
         return found.stream()
                 .map(d -> new Difference(prefix + d.path(), d.spec(), d.impl()))
                 .filter(off::keeps)
@@ -389,7 +389,7 @@ public final class StepChecker {
     }
 
     private List<String> broken(Machine before, Observed after) {
-        List<String> broken = oracle.judge(after.machine(), after.ledger());
+        List<String> broken = oracle.judge(after.machine(), after.accounting());
         broken.addAll(oracle.judge(before, events));
         return off.kept(broken);
     }

@@ -17,7 +17,7 @@ public final class Thrown {
     static String text(Throwable e) {
         String text = e instanceof HangDetector.Hang
                 ? message(e)
-                : e.getClass().getSimpleName() + (byMachine(e) ? "" : ": " + message(e));
+                : e.getClass().getSimpleName() + (thrownByJvm(e) ? "" : ": " + message(e));
         String place = place(e);
         if (place != null) {
             PLACES.put(text, place);
@@ -43,7 +43,7 @@ public final class Thrown {
             }
             if (isForeign(frame)) {
                 String place = frame.getFileName() + ":" + frame.getLineNumber();
-                String what = byMachine(e) && e.getMessage() != null
+                String what = thrownByJvm(e) && e.getMessage() != null
                         ? ""
                         : e.getClass().getSimpleName() + ": ";
                 return e instanceof HangDetector.Hang
@@ -64,7 +64,7 @@ public final class Thrown {
     }
 
     /** Whether the JVM throws this exception implicitly; if so, JIT-compiled code may omit its message. */
-    private static boolean byMachine(Throwable e) {
+    private static boolean thrownByJvm(Throwable e) {
         return e instanceof ArrayIndexOutOfBoundsException
                 || e instanceof NullPointerException
                 || e instanceof ArithmeticException

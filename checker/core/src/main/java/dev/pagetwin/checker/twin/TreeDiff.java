@@ -29,8 +29,8 @@ public final class TreeDiff {
 
     /** Labels of fields whose Java name would be unclear in a report. */
     private static final Map<String, String> LABELS = Map.of(
-            "due", "content",
-            "orphans", "leaked tag storage",
+            "expected", "content",
+            "leakedTags", "leaked tag storage",
             "ghost", "expected",
             "to", "destination",
             "waits", "needsTagStorage");

@@ -112,13 +112,13 @@ public final class Twin {
     }
 
     /** The implementation's current reference counts and leaked saved tags. */
-    public Accounting implLedger() {
-        return other.implLedger(machine);
+    public Accounting implAccounting() {
+        return other.implAccounting(machine);
     }
 
     /** Implementation state that the specification does not model. */
-    public HiddenState residue() {
-        return other.residue();
+    public HiddenState hiddenState() {
+        return other.hiddenState();
     }
 
     /** The implementation's raw PTEs, keyed by mm and virtual page. */
@@ -145,8 +145,8 @@ public final class Twin {
     }
 
     /** Runs background load outside the {@link Window}. Returns any divergence that it causes inside, or null. */
-    public @Nullable Divergence aside(Runnable background) {
-        other.aside(background);
+    public @Nullable Divergence inBackground(Runnable background) {
+        other.inBackground(background);
         return other.whole(machine, steps, false);
     }
 

@@ -205,21 +205,21 @@ class ErrorTest {
 
     private static final List<Row> STEPS = List.of(
             row(
-                    "no story",
+                    "no description",
                     "# A tags a page and it goes out.\n#\n"
                             + "# When it is back, the tag is not – as the café's coat after lunch.\n",
                     "",
-                    "14:1: found '1', expected a story: '# ' and a sentence"),
+                    "14:1: found '1', expected a description: '# ' and a sentence"),
             row(
-                    "empty story",
+                    "empty description",
                     "# A tags a page and it goes out.\n",
                     "#\n",
-                    "14:2: found the end of the line, expected a story"),
+                    "14:2: found the end of the line, expected a description"),
             row(
-                    "wide story",
+                    "wide description",
                     "it goes out.",
                     "it goes out" + " and out".repeat(10) + ".",
-                    "14:3: found a story of 110 characters, expected at most 98"),
+                    "14:3: found a description of 110 characters, expected at most 98"),
             row(
                     "comment between steps",
                     "2   mmap",

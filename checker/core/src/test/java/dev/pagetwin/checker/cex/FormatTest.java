@@ -46,7 +46,7 @@ class FormatTest {
         assertThat(cex.bug()).isEqualTo("swap-in-forgets-restore");
         assertThat(cex.bounds().tags()).isEqualTo(11);
         assertThat(cex.bounds().profile()).isEqualTo(new Profile(Profile.SaveAt.WRITEBACK, false, Profile.Device.SYNC));
-        assertThat(cex.story()).hasSize(3).element(1).isEqualTo("");
+        assertThat(cex.description()).hasSize(3).element(1).isEqualTo("");
         assertThat(cex.steps()).hasSize(11);
         assertThat(cex.steps().get(10).result()).isEqualTo(new Result.Value(10));
         assertThat(cex.divergence().differences().get(1))
@@ -119,12 +119,12 @@ class FormatTest {
         assertThat(cex.title()).isEqualTo("diverges at step 2: device: spec on, impl off (breaks NoLostTags)");
         assertThat(cex.bug()).isNull();
         Counterexample told = cex.named("b", "B")
-                .told(List.of("Once."), "Because.")
+                .withDescription(List.of("Once."), "Because.")
                 .withBug("f")
                 .withSource("me")
                 .withMinimal(new Minimal(2, 9, Claim.ONE_MINIMAL));
         assertThat(Counterexamples.parse("f.cex", Counterexamples.print(told))).isEqualTo(told);
-        assertThat(told.id() + told.title() + told.story() + told.why() + told.bug() + told.source())
+        assertThat(told.id() + told.title() + told.description() + told.why() + told.bug() + told.source())
                 .isEqualTo("bB[Once.]Because.fme");
     }
 
@@ -135,8 +135,8 @@ class FormatTest {
         assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", "two\nlines"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", "t".repeat(392)));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", " t"));
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.told(List.of(), "why"));
-        assertThatIllegalArgumentException().isThrownBy(() -> cex.told(List.of("x".repeat(99)), "why"));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of(), "why"));
+        assertThatIllegalArgumentException().isThrownBy(() -> cex.withDescription(List.of("x".repeat(99)), "why"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.withBug("none"));
         assertThatIllegalArgumentException().isThrownBy(() -> found(null));
         assertThatIllegalArgumentException()
@@ -158,7 +158,7 @@ class FormatTest {
                         cex.compare(),
                         cex.minimal(),
                         cex.source(),
-                        cex.story(),
+                        cex.description(),
                         cex.steps(),
                         cex.divergence(),
                         null,

@@ -65,7 +65,7 @@ class MailTest {
             Counterexample sent = Counterexamples.parse("f.cex", Samples.TEXT);
             assertThat(read.steps()).isEqualTo(sent.steps());
             assertThat(read.divergence()).isEqualTo(sent.divergence());
-            assertThat(String.join(" ", read.story())).isEqualTo(String.join(" ", sent.story()));
+            assertThat(String.join(" ", read.description())).isEqualTo(String.join(" ", sent.description()));
         }
     }
 

@@ -33,7 +33,7 @@ class ReplayCostTest {
                 sample.compare(),
                 new Minimal(steps, null, Minimal.Claim.UNFINISHED),
                 sample.source(),
-                sample.story(),
+                sample.description(),
                 all,
                 new Divergence(FailureClass.DIVERGENCE, steps, List.of(), List.of()),
                 null,

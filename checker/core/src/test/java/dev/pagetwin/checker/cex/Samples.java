@@ -122,7 +122,7 @@ final class Samples {
                 one(Compare.values()),
                 new Minimal(steps.size(), from, one(Claim.values())),
                 text(60),
-                story(),
+                description(),
                 steps,
                 new Divergence(one(FailureClass.values()), steps.size(), differences(), broken()),
                 random.nextBoolean() ? null : end(bounds),
@@ -194,12 +194,12 @@ final class Samples {
         return broken;
     }
 
-    private List<String> story() {
-        List<String> story = new ArrayList<>(List.of(text(10)));
+    private List<String> description() {
+        List<String> description = new ArrayList<>(List.of(text(10)));
         for (int i = random.nextInt(4); i > 0; i--) {
-            story.add(random.nextInt(4) == 0 ? "" : " ".repeat(random.nextInt(3)) + text(10));
+            description.add(random.nextInt(4) == 0 ? "" : " ".repeat(random.nextInt(3)) + text(10));
         }
-        return story;
+        return description;
     }
 
     private String text(int words) {

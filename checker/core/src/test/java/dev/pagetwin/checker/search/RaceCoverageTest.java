@@ -32,7 +32,7 @@ class RaceCoverageTest {
                 .orElseThrow();
     }
 
-    private static Machine leaving() {
+    private static Machine inSwapoff() {
         return new Swapoff().apply(IDLE).machine();
     }
 
@@ -40,43 +40,43 @@ class RaceCoverageTest {
     void nothingIsReachedBeforeAnythingIsCounted() {
         RaceCoverage none = new RaceCoverage();
         assertThat(none.reached()).isZero();
-        assertThat(none.reachedInSpite()).isEmpty();
-        assertThat(none.neverReached()).isNotEmpty().allMatch(overlap -> ImpossibleRaces.why(overlap) == null);
+        assertThat(none.reachedThoughImpossible()).isEmpty();
+        assertThat(none.neverReached()).isNotEmpty().allMatch(race -> ImpossibleRaces.why(race) == null);
     }
 
     @Test
     void anOverlapThatWasTakenIsReached() {
         RaceCoverage.Race unuse = new RaceCoverage.Race(inFlight("swapoff"), kind("unuse"));
-        RaceCoverage overlaps = new RaceCoverage();
-        assertThat(overlaps.neverReached()).contains(unuse);
-        overlaps.count(leaving(), kind("unuse"));
-        assertThat(overlaps.neverReached()).doesNotContain(unuse);
-        assertThat(overlaps.reached()).isOne();
+        RaceCoverage races = new RaceCoverage();
+        assertThat(races.neverReached()).contains(unuse);
+        races.count(inSwapoff(), kind("unuse"));
+        assertThat(races.neverReached()).doesNotContain(unuse);
+        assertThat(races.reached()).isOne();
     }
 
     @Test
     void withNothingInFlightNothingOverlaps() {
-        RaceCoverage overlaps = new RaceCoverage();
-        Ops.KINDS.forEach(kind -> overlaps.count(IDLE, kind));
-        assertThat(overlaps.reached()).isZero();
+        RaceCoverage races = new RaceCoverage();
+        Ops.KINDS.forEach(kind -> races.count(IDLE, kind));
+        assertThat(races.reached()).isZero();
     }
 
     @Test
     void whatIsSaidToBeImpossibleAndHappensIsNamed() {
-        RaceCoverage overlaps = new RaceCoverage();
+        RaceCoverage races = new RaceCoverage();
         RaceCoverage.Race wrong = new RaceCoverage.Race(inFlight("swapoff"), kind("flush-slot"));
         assertThat(ImpossibleRaces.why(wrong)).isNotNull();
-        overlaps.count(leaving(), kind("flush-slot"));
-        assertThat(overlaps.reachedInSpite()).isEqualTo(List.of(wrong));
+        races.count(inSwapoff(), kind("flush-slot"));
+        assertThat(races.reachedThoughImpossible()).isEqualTo(List.of(wrong));
     }
 
     @Test
     void countsOfTwoSearchesAddUp() {
         RaceCoverage one = new RaceCoverage();
         RaceCoverage other = new RaceCoverage();
-        one.count(leaving(), kind("unuse"));
-        other.count(leaving(), kind("unuse"));
-        other.count(leaving(), kind("load"));
+        one.count(inSwapoff(), kind("unuse"));
+        other.count(inSwapoff(), kind("unuse"));
+        other.count(inSwapoff(), kind("load"));
         one.add(other);
         int swapoff = InFlight.ALL.indexOf(inFlight("swapoff"));
         assertThat(one.taken(swapoff, Ops.KINDS.indexOf(kind("unuse")))).isEqualTo(2);

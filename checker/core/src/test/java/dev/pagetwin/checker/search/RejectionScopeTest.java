@@ -63,7 +63,7 @@ class RejectionScopeTest {
                 Rejection no = op.guard(m);
                 if (no == null) {
                     enabled.add(subject);
-                } else if (subject >= 0 && RejectionScope.says(kind, op, no)) {
+                } else if (subject >= 0 && RejectionScope.coversAll(kind, op, no)) {
                     hopeless.put(subject, no);
                 }
             }
@@ -75,7 +75,7 @@ class RejectionScopeTest {
     @Test
     void mostKindsOfTheCoreCanBeHopeless() {
         long told = Ops.KINDS.stream()
-                .filter(kind -> kind.rejections().stream().anyMatch(no -> RejectionScope.says(kind, no)))
+                .filter(kind -> kind.rejections().stream().anyMatch(no -> RejectionScope.coversAll(kind, no)))
                 .count();
         assertThat(told).isGreaterThan(Ops.KINDS.size() * 3L / 4);
     }

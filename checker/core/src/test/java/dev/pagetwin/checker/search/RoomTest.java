@@ -78,7 +78,7 @@ class RoomTest {
         assertThat(happens(
                         has,
                         (before, op, outcome) -> before.slots().keys().stream()
-                                        .filter(id -> before.slot(id).due().tagged())
+                                        .filter(id -> before.slot(id).expected().tagged())
                                         .count()
                                 > 1))
                 .isTrue();

@@ -105,7 +105,7 @@ class MinimiserTest {
             "fork mm=A child=B",
             "reclaim.add-to-swap page=p0 slot=s0",
             "reclaim.unmap mm=A va=v0 dup=ok tagalloc=ok",
-            "fork.entry mm=A dup=ok",
+            "fork.copy-pte mm=A dup=ok",
             "reclaim.writeback page=p0 tagalloc=ok",
             "reclaim.drop page=p0 busy=no",
             "swap-in.lookup mm=A va=v0",

@@ -21,16 +21,16 @@ class HarmTest {
                 Generator generator = new Generator(preset);
                 for (int seed = 0; seed < WALKS; seed++) {
                     Machine m = Machine.boot(preset.bounds());
-                    Generator.Walk walk = generator.walk(seed);
-                    for (int i = 0; i < walk.length(); i++) {
+                    Generator.RandomRun randomRun = generator.randomRun(seed);
+                    for (int i = 0; i < randomRun.length(); i++) {
                         Machine before = m;
-                        Op op = walk.next(m);
+                        Op op = randomRun.next(m);
                         m = op.apply(m).machine();
-                        Accounting ledger = Accounting.of(m);
-                        assertThat(Harm.of(m, List.of(), m, ledger))
+                        Accounting accounting = Accounting.of(m);
+                        assertThat(Harm.of(m, List.of(), m, accounting))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
-                        assertThat(Harm.risk(before, m, m, ledger, true))
+                        assertThat(Harm.risk(before, m, m, accounting, true))
                                 .as("%s %d %s", preset.name(), seed, op)
                                 .isNull();
                     }

@@ -25,7 +25,7 @@ final class BareSide implements Side {
     private static final byte VMA = 1;
     private static final byte MTE = 2;
 
-    private static final byte RECORD = 2;
+    private static final byte SAVED_TAGS = 2;
     private static final int TAG_WORDS = Region1G.GRANULES / 16;
 
     private final long[][] entries;
@@ -161,7 +161,7 @@ final class BareSide implements Side {
             if (tagged) {
                 System.arraycopy(tags, page * TAG_WORDS, records, slot * TAG_WORDS, TAG_WORDS);
             }
-            slots[slot] = (byte) (1 | (tagged ? RECORD : 0));
+            slots[slot] = (byte) (1 | (tagged ? SAVED_TAGS : 0));
             slotData[slot] = (int) content;
             table[va + i] = SWAPPED | ((content & EXCLUSIVE) != 0 ? SOLE : 0) | (long) slot << NUMBER;
             pages[page] = 0;
@@ -171,7 +171,7 @@ final class BareSide implements Side {
     @Override
     public void swapIn(int mm, int va, int len, int page) {
         for (int i = 0; i < len; i++) {
-            comesBack(mm, va + i, page + i);
+            prepareRemap(mm, va + i, page + i);
         }
     }
 
@@ -181,16 +181,16 @@ final class BareSide implements Side {
         for (int mm = 0; mm < 2; mm++) {
             for (int va = 0; va < ends[mm]; va++) {
                 if ((entries[mm][va] & SWAPPED) != 0) {
-                    comesBack(mm, va, next++);
+                    prepareRemap(mm, va, next++);
                 }
             }
         }
     }
 
-    private void comesBack(int mm, int va, int page) {
+    private void prepareRemap(int mm, int va, int page) {
         long entry = entries[mm][va];
         int slot = number(entry);
-        boolean tagged = (slots[slot] & RECORD) != 0;
+        boolean tagged = (slots[slot] & SAVED_TAGS) != 0;
         if (tagged) {
             System.arraycopy(records, slot * TAG_WORDS, tags, page * TAG_WORDS, TAG_WORDS);
         }
@@ -207,7 +207,7 @@ final class BareSide implements Side {
         int number = number(entry);
         if ((entry & SWAPPED) != 0) {
             return "swap" + ((entry & SOLE) != 0 ? " exclusive" : "") + " users=1 data=" + slotData[number] + " tags="
-                    + ((slots[number] & RECORD) != 0 ? shown(records, number) : "none");
+                    + ((slots[number] & SAVED_TAGS) != 0 ? shown(records, number) : "none");
         }
         if ((entry & PRESENT) != 0) {
             long page = pages[number];

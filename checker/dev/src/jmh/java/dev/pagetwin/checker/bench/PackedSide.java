@@ -100,9 +100,9 @@ final class PackedSide implements Side {
         if (view.pteSwap(mm, va)) {
             int slot = view.pteSlot(mm, va);
             byte[] tags = new byte[Region1G.GRANULES];
-            boolean due = view.dueTags(mm, va, slot, tags);
+            boolean expected = view.expectedTags(mm, va, slot, tags);
             return "swap" + (view.pteSwapExclusive(mm, va) ? " exclusive" : "") + " users=" + view.users(slot)
-                    + " data=" + view.slotData(slot) + " tags=" + (due ? Shown.tags(tags) : "none");
+                    + " data=" + view.slotData(slot) + " tags=" + (expected ? Shown.tags(tags) : "none");
         }
         if (view.ptePresent(mm, va)) {
             int pfn = view.ptePfn(mm, va);

@@ -67,7 +67,7 @@ final class PlainKernel implements Side {
     private final Map<Integer, Page> pages = new HashMap<>();
     private final Map<Integer, Slot> slots = new HashMap<>();
     private final Map<Integer, byte[]> records = new HashMap<>();
-    private boolean leaving;
+    private boolean inSwapoff;
 
     PlainKernel() {
         create(0);
@@ -307,7 +307,7 @@ final class PlainKernel implements Side {
 
     private void addToSwap(int pfn, Page page, int number) {
         require(page.lock == Lock.NONE && !page.writeback && !page.lazyFree && page.slot == null);
-        require(page.mappings > 0 && page.pins == 0 && !leaving);
+        require(page.mappings > 0 && page.pins == 0 && !inSwapoff);
         page.lock = Lock.RECLAIM;
         page.references += 2;
         Slot slot = new Slot();
@@ -385,7 +385,7 @@ final class PlainKernel implements Side {
     /** Walks every page table for swap entries. */
     @Override
     public void swapoff(int first) {
-        leaving = true;
+        inSwapoff = true;
         int next = first;
         for (Map.Entry<Integer, Map<Integer, Entry>> table : tables.entrySet()) {
             List<Integer> swapped = new ArrayList<>();

@@ -81,7 +81,7 @@ final class SpecSide implements Side {
     public void fork(int mm, int child) {
         step(new Fork(MmId.of(mm), MmId.of(child)));
         while (calls(mm)) {
-            step(new Fork.Entry(MmId.of(mm), Op.Alloc.OK));
+            step(new Fork.CopyPte(MmId.of(mm), Op.Alloc.OK));
         }
     }
 
@@ -107,7 +107,7 @@ final class SpecSide implements Side {
     public void mprotect(int mm, int va, int len, boolean mte) {
         step(new Mprotect(MmId.of(mm), Va.of(va), len, Prot.RO, mte));
         while (calls(mm)) {
-            step(new Mprotect.Entry(MmId.of(mm)));
+            step(new Mprotect.ChangePte(MmId.of(mm)));
         }
     }
 
@@ -115,7 +115,7 @@ final class SpecSide implements Side {
     public void mremap(int mm, int va, int len, int to) {
         step(new Mremap(MmId.of(mm), Va.of(va), len, len, Va.of(to)));
         while (calls(mm)) {
-            step(new Mremap.Entry(MmId.of(mm), Op.Alloc.OK));
+            step(new Mremap.MovePte(MmId.of(mm), Op.Alloc.OK));
         }
     }
 
@@ -168,9 +168,9 @@ final class SpecSide implements Side {
         }
         Pte entry = machine.mm(MmId.of(mm)).ptes().get(Va.of(va));
         if (entry instanceof Pte.Swap swap) {
-            Page due = machine.slot(swap.slot()).due();
+            Page expected = machine.slot(swap.slot()).expected();
             return "swap" + (swap.exclusive() ? " exclusive" : "") + " users=" + machine.users(swap.slot()) + " data="
-                    + due.data() + " tags=" + (due.tagged() ? shown(due.tags()) : "none");
+                    + expected.data() + " tags=" + (expected.tagged() ? shown(expected.tags()) : "none");
         }
         if (entry instanceof Pte.Present present) {
             Page page = machine.page(present.page());

@@ -46,7 +46,7 @@ public record BlindSpots(
     public static int target(Group group) {
         return switch (group) {
             case REJECTIONS -> 515;
-            case OVERLAPS -> 1_700;
+            case RACES -> 1_700;
             case PAIRS -> 3_500;
         };
     }

@@ -45,8 +45,8 @@ record BugTrace(
                 cex.ops(),
                 fitting,
                 whole,
-                run(Ablation.of(OracleChecks.meant(OracleChecks.PROPERTIES)), bug, fitting, cex.ops()),
-                run(Ablation.of(OracleChecks.meant(OracleChecks.COMPARISONS)), bug, fitting, cex.ops()));
+                run(Ablation.of(OracleChecks.expandName(OracleChecks.PROPERTIES)), bug, fitting, cex.ops()),
+                run(Ablation.of(OracleChecks.expandName(OracleChecks.COMPARISONS)), bug, fitting, cex.ops()));
     }
 
     /** The failure when only checks of this kind (comparisons or invariants) are on. */

@@ -109,7 +109,7 @@ public record OracleReport(int bugs, boolean whole, SearchBudget patience, List<
                 Locale.ROOT,
                 "Bugs missed by the replay are searched for in %,d random continuations, then in %,d "
                         + "steps from the initial state, seed %d.",
-                patience.walks(),
+                patience.runs(),
                 patience.steps(),
                 patience.seed());
     }
@@ -148,7 +148,7 @@ public record OracleReport(int bugs, boolean whole, SearchBudget patience, List<
         JsonObject json = new JsonObject();
         json.addProperty("verdict", holds() ? "pass" : "inconclusive");
         json.addProperty("bugs", bugs);
-        json.addProperty("walks", patience.walks());
+        json.addProperty("runs", patience.runs());
         json.addProperty("steps", patience.steps());
         json.addProperty("seed", patience.seed());
         json.add("parts", Json.array(rows, OracleReport::json));

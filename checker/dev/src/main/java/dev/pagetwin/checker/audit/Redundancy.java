@@ -55,12 +55,12 @@ public final class Redundancy {
         List<DetectionChange> losses = new ArrayList<>();
         List<SeededBug> own = new ArrayList<>();
         cases.forEach((bug, one) -> {
-            if (OracleChecks.speaking(one.whole()).contains(part.name())) {
+            if (OracleChecks.detecting(one.whole()).contains(part.name())) {
                 losses.add(loss(one, Set.of(part.name())));
             }
             Divergence among = one.among(part);
             if (among != null
-                    && OracleChecks.speaking(among).contains(part.name())
+                    && OracleChecks.detecting(among).contains(part.name())
                     && isMissed(one, part, among.step())) {
                 own.add(bug);
             }
@@ -71,7 +71,7 @@ public final class Redundancy {
     /** Whether all other checks of the same kind (comparison or invariant) pass at that step. */
     private static boolean isMissed(BugTrace one, OracleCheck part, int step) {
         Set<String> off = new HashSet<>(
-                OracleChecks.meant(part.isProperty() ? OracleChecks.COMPARISONS : OracleChecks.PROPERTIES));
+                OracleChecks.expandName(part.isProperty() ? OracleChecks.COMPARISONS : OracleChecks.PROPERTIES));
         off.add(part.name());
         Divergence left = one.run(Ablation.of(off));
         return left == null || left.step() > step;
@@ -91,17 +91,18 @@ public final class Redundancy {
         }
         if (left != null) {
             Detection fate = left.step() == step ? Detection.SAME : Detection.LATER;
-            return new DetectionChange(one.bug(), fate, step, left.step(), List.copyOf(OracleChecks.speaking(left)));
+            return new DetectionChange(one.bug(), fate, step, left.step(), List.copyOf(OracleChecks.detecting(left)));
         }
         return anew(one, off, step);
     }
 
     /** Continues the counterexample with random steps. */
     private @Nullable Divergence after(BugTrace one, Ablation off) {
-        for (int walk = 0; walk < patience.walks(); walk++) {
+        for (int randomRun = 0; randomRun < patience.runs(); randomRun++) {
             Twin twin = Twin.without(off, one.preset().bounds(), one.bug().design());
             one.ops().forEach(twin::step);
-            Divergence found = walk(twin, RandomSearch.walk(generator(one), patience.seed(), walk), new ArrayList<>());
+            Divergence found = randomRun(
+                    twin, RandomSearch.randomRun(generator(one), patience.seed(), randomRun), new ArrayList<>());
             if (found != null) {
                 return found;
             }
@@ -115,19 +116,19 @@ public final class Redundancy {
         for (long run = 0; steps < patience.steps(); run++) {
             Twin twin = Twin.without(off, one.preset().bounds(), one.bug().design());
             List<Op> ops = new ArrayList<>();
-            Divergence found = walk(twin, RandomSearch.walk(generator(one), patience.seed(), run), ops);
+            Divergence found = randomRun(twin, RandomSearch.randomRun(generator(one), patience.seed(), run), ops);
             steps += ops.size();
             if (found != null && one.isShownBy(ops)) {
                 return new DetectionChange(
-                        one.bug(), Detection.ANEW, step, steps, List.copyOf(OracleChecks.speaking(found)));
+                        one.bug(), Detection.ANEW, step, steps, List.copyOf(OracleChecks.detecting(found)));
             }
         }
         return new DetectionChange(one.bug(), Detection.LOST, step, 0, List.of());
     }
 
-    private static @Nullable Divergence walk(Twin twin, Generator.Walk walk, List<Op> taken) {
-        for (int i = 0; i < walk.length(); i++) {
-            Op op = walk.next(twin.machine());
+    private static @Nullable Divergence randomRun(Twin twin, Generator.RandomRun randomRun, List<Op> taken) {
+        for (int i = 0; i < randomRun.length(); i++) {
+            Op op = randomRun.next(twin.machine());
             taken.add(op);
             Divergence divergence = twin.step(op);
             if (divergence != null) {

@@ -48,7 +48,7 @@ final class Bless {
         if (old == null) {
             return "written";
         }
-        return sameSteps(old.counterexample(), found) ? "updated, prose kept" : "replaced, story to review";
+        return sameSteps(old.counterexample(), found) ? "updated, prose kept" : "replaced, description to review";
     }
 
     /** The replacement, or null to keep the old file. */
@@ -60,7 +60,7 @@ final class Bless {
         }
         // The same steps from another seed are no news, and what an exhaustive search proved is not taken back.
         return found.named(old.id(), old.title())
-                .told(old.story(), old.why())
+                .withDescription(old.description(), old.why())
                 .withEnd(found.end() == null ? old.end() : found.end())
                 .withMinimal(old.minimal())
                 .withSource(old.source());

@@ -54,7 +54,7 @@ final class BlindSpotsCommand extends Command {
     private @Nullable Long steps;
 
     @Mixin
-    private SeedOptions chance = new SeedOptions();
+    private SeedOptions seedOptions = new SeedOptions();
 
     @Option(
             names = "--explore",
@@ -83,12 +83,12 @@ final class BlindSpotsCommand extends Command {
         List<Preset> small = explore.isEmpty() ? List.of() : PresetSelection.of(explore);
         Long given = steps;
         long all = given == null ? BlindSpots.USUAL_STEPS : given;
-        try (ProgressReporter meter = meter("blindspots")) {
-            CoveragePoints random = random(chosen, all, meter);
+        try (ProgressReporter reporter = progressReporter("blindspots")) {
+            CoveragePoints random = random(chosen, all, reporter);
             boolean targets =
                     all >= BlindSpots.USUAL_STEPS && Set.copyOf(chosen).containsAll(Presets.ALL);
             BlindSpots report =
-                    new BlindSpots(chosen.size(), all, chance.seed(), random, targets, explored(small, meter));
+                    new BlindSpots(chosen.size(), all, seedOptions.seed(), random, targets, explored(small, reporter));
             return print(
                     json,
                     report.json(),
@@ -98,25 +98,25 @@ final class BlindSpotsCommand extends Command {
         }
     }
 
-    private CoveragePoints random(List<Preset> chosen, long all, ProgressReporter meter) {
+    private CoveragePoints random(List<Preset> chosen, long all, ProgressReporter reporter) {
         CoveragePoints met = new CoveragePoints();
         long done = 0;
         for (int i = 0; i < chosen.size(); i++) {
-            meter.at(chosen.get(i).name(), done, all);
-            GeneratorCoverage walks = new GeneratorCoverage(chosen.get(i));
-            walks.run(chance.seed(), all / chosen.size() + (i < all % chosen.size() ? 1 : 0));
-            met.add(walks.spots());
-            done += walks.steps();
+            reporter.at(chosen.get(i).name(), done, all);
+            GeneratorCoverage runs = new GeneratorCoverage(chosen.get(i));
+            runs.run(seedOptions.seed(), all / chosen.size() + (i < all % chosen.size() ? 1 : 0));
+            met.add(runs.spots());
+            done += runs.steps();
         }
         return met;
     }
 
-    private List<CoverageModel.Reachable> explored(List<Preset> small, ProgressReporter meter) {
+    private List<CoverageModel.Reachable> explored(List<Preset> small, ProgressReporter reporter) {
         List<CoverageModel.Reachable> explored = new ArrayList<>();
         for (Preset preset : small) {
             try {
                 Options options =
-                        Options.defaults().withObserver(progress -> Explorer.show(preset.name(), progress, meter));
+                        Options.defaults().withObserver(progress -> Explorer.show(preset.name(), progress, reporter));
                 explored.add(CoverageModel.met(preset, depth, options));
             } catch (IllegalArgumentException e) {
                 throw new BadInput("--explore " + preset.name() + ": " + e.getMessage());

@@ -63,7 +63,7 @@ import picocli.CommandLine.Parameters;
             "  pagetwin-dev hunt unuse-forgets-restore --out found"
         })
 final class HuntCommand extends Command {
-    private static final Duration USUAL = Duration.ofSeconds(60);
+    private static final Duration DEFAULT = Duration.ofSeconds(60);
 
     @Parameters(
             paramLabel = "BUG",
@@ -76,10 +76,10 @@ final class HuntCommand extends Command {
     private boolean all;
 
     @ArgGroup
-    private BudgetOptions effort = new BudgetOptions();
+    private BudgetOptions budgetOptions = new BudgetOptions();
 
     @Mixin
-    private SeedOptions chance = new SeedOptions();
+    private SeedOptions seedOptions = new SeedOptions();
 
     @Option(
             names = "--seeds",
@@ -118,23 +118,24 @@ final class HuntCommand extends Command {
 
     @Override
     public Integer call() {
-        heed();
+        pollsStop();
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
         if (seeds != null) {
             return lengths(bugs, seeds);
         }
-        return reports.run(this, effort.budget(), chance.seed(), null, out, context -> hunt(bugs, context.progress()));
+        return reports.run(
+                this, budgetOptions.budget(), seedOptions.seed(), null, out, context -> hunt(bugs, context.progress()));
     }
 
-    private RunResult hunt(List<SeededBug> bugs, Progress meter) {
+    private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
         Bless blessing = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         throughput.at("all bugs", 0);
-        try (@Nullable Cluster cluster = engine.connect(effort)) {
+        try (@Nullable Cluster cluster = engine.connect(budgetOptions)) {
             for (SeededBug bug : bugs) {
                 String which = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
-                HuntReport.Row row = row(bug, which, cluster, blessing, meter);
+                HuntReport.Row row = row(bug, which, cluster, blessing, reporter);
                 if (row.caught().counterexample() == null && stop().requested()) {
                     break;
                 }
@@ -144,7 +145,7 @@ final class HuntCommand extends Command {
         List<String> left = bugs.subList(rows.size(), bugs.size()).stream()
                 .map(SeededBug::id)
                 .toList();
-        HuntReport report = new HuntReport(chance.seed(), rows, left);
+        HuntReport report = new HuntReport(seedOptions.seed(), rows, left);
         left.forEach(id -> tests.add(TestResult.of(id, Verdict.INCONCLUSIVE, "interrupted")));
         List<RunPage.Found> links = rows.stream()
                 .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
@@ -169,20 +170,21 @@ final class HuntCommand extends Command {
         if (reports.wanted()) {
             throw new BadInput("--seeds: found --html or a report too, expected none of them");
         }
-        List<Long> from =
-                LongStream.range(0, several).mapToObj(i -> chance.seed() + i).toList();
+        List<Long> from = LongStream.range(0, several)
+                .mapToObj(i -> seedOptions.seed() + i)
+                .toList();
         List<LengthsReport.Row> rows = new ArrayList<>();
         Map<String, Boolean> proven = new HashMap<>();
         bugs.forEach(bug -> proven.put(bug.id(), isProven(bug)));
-        try (ProgressReporter meter = meter("hunt")) {
+        try (ProgressReporter reporter = progressReporter("hunt")) {
             for (SeededBug bug : bugs) {
                 long begun = System.nanoTime();
                 List<Hunt.Detected> caught = new ArrayList<>();
                 for (long one : from) {
                     String which = String.format(
                             Locale.ROOT, "%d of %d, %s, seed %d", rows.size() + 1, bugs.size(), bug.id(), one);
-                    Progress progress = progress(which, System.nanoTime(), meter);
-                    caught.add(new Hunt(one, stop()).bug(bug, bug.compare(), effort.limit(USUAL), progress));
+                    Progress progress = progress(which, System.nanoTime(), reporter);
+                    caught.add(new Hunt(one, stop()).bug(bug, bug.compare(), budgetOptions.limit(DEFAULT), progress));
                 }
                 if (stop().requested()) {
                     break;
@@ -215,22 +217,22 @@ final class HuntCommand extends Command {
     }
 
     private Hunt.Detected caught(SeededBug bug, Compare what, @Nullable Cluster cluster, Progress progress) {
-        Long steps = effort.steps();
+        Long steps = budgetOptions.steps();
         if (cluster == null || steps == null) {
-            return new Hunt(chance.seed(), stop()).bug(bug, what, effort.limit(USUAL), progress);
+            return new Hunt(seedOptions.seed(), stop()).bug(bug, what, budgetOptions.limit(DEFAULT), progress);
         }
         try {
-            return new ShardedHunt(cluster, chance.seed()).bug(bug, what, steps, progress);
+            return new ShardedHunt(cluster, seedOptions.seed()).bug(bug, what, steps, progress);
         } catch (IOException e) {
             throw new BadInput("hunt: cannot continue, " + Output.reason(e));
         }
     }
 
     private HuntReport.Row row(
-            SeededBug bug, String which, @Nullable Cluster cluster, @Nullable Bless blessing, Progress meter) {
+            SeededBug bug, String which, @Nullable Cluster cluster, @Nullable Bless blessing, Progress reporter) {
         long begun = System.nanoTime();
         Compare what = compare == null ? bug.compare() : compare;
-        Hunt.Detected caught = caught(bug, what, cluster, progress(which, begun, meter));
+        Hunt.Detected caught = caught(bug, what, cluster, progress(which, begun, reporter));
         long nanos = System.nanoTime() - begun;
         taken += caught.steps();
         throughput.at("all bugs", taken);
@@ -267,9 +269,9 @@ final class HuntCommand extends Command {
         return how[0];
     }
 
-    private Progress progress(String which, long begun, Progress meter) {
-        long nanos = effort.time(USUAL).toNanos();
-        return (what, steps, most) -> meter.at(
+    private Progress progress(String which, long begun, Progress reporter) {
+        long nanos = budgetOptions.time(DEFAULT).toNanos();
+        return (what, steps, most) -> reporter.at(
                 String.format(Locale.ROOT, "%s, %,d steps", which, steps),
                 most == Long.MAX_VALUE ? System.nanoTime() - begun : steps,
                 most == Long.MAX_VALUE ? nanos : most);

@@ -147,7 +147,7 @@ final class LargeCommand extends Command {
 
     @Override
     public Integer call() throws InterruptedException {
-        heed();
+        pollsStop();
         KernelSize size = size();
         Preset small = PairModelSource.fitting(PresetSelection.one(preset), choice.design());
         Preset chosen = small.withBounds(small.bounds().withGranules(size.granules()));
@@ -156,8 +156,8 @@ final class LargeCommand extends Command {
         LargeSearch search = new LargeSearch(plan, choice.design(), seed);
         LargeSearch.Found found;
         long begun = System.nanoTime();
-        try (ProgressReporter meter = meter("large")) {
-            found = search.run(threads, meter::at, stop());
+        try (ProgressReporter progress = progressReporter("large")) {
+            found = search.run(threads, progress::at, stop());
         }
         List<String> never = never(chosen, found.coverage());
         long nanos = System.nanoTime() - begun;
@@ -184,7 +184,7 @@ final class LargeCommand extends Command {
             case "64k" -> 64 << 10;
             default -> throw new BadInput("--page " + page + ": unknown, expected 4k, 16k or 64k");
         };
-        if (memory < KernelSize.LEAST || memory > KernelSize.MOST) {
+        if (memory < KernelSize.MIN || memory > KernelSize.MAX) {
             throw new BadInput("--memory: found " + (memory >> 20) + "m, expected 16m to 64g");
         }
         long slots = swap == null ? memory / 4 : swap;
@@ -231,7 +231,7 @@ final class LargeCommand extends Command {
         });
         document.add("operations", operations);
         document.addProperty("background-pages", found.pages());
-        document.addProperty("background-looked-at", found.verified());
+        document.addProperty("background-checks", found.verified());
         JsonObject calls = new JsonObject();
         found.calls().forEach(calls::addProperty);
         document.add("whole-calls", calls);
@@ -243,7 +243,7 @@ final class LargeCommand extends Command {
         document.add("divergence", divergence == null ? JsonNull.INSTANCE : Json.divergence(divergence));
         JsonObject timing = new JsonObject();
         timing.addProperty("seconds", nanos / 1e9);
-        timing.addProperty("steps-a-second", stepsASecond(found));
+        timing.addProperty("steps-per-second", stepsASecond(found));
         timing.addProperty("heap-bytes", heap());
         document.add("timing", timing);
         return document;

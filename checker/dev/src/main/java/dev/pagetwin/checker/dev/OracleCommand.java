@@ -71,7 +71,7 @@ final class OracleCommand extends Command {
     private @Nullable Long steps;
 
     @Mixin
-    private SeedOptions chance = new SeedOptions();
+    private SeedOptions seedOptions = new SeedOptions();
 
     @Option(
             names = "--counterexamples",
@@ -90,11 +90,11 @@ final class OracleCommand extends Command {
         }
         Set<String> off = off();
         Long most = steps;
-        SearchBudget usual = SearchBudget.USUAL;
-        SearchBudget patience = new SearchBudget(chance.seed(), usual.walks(), most == null ? usual.steps() : most);
-        try (ProgressReporter meter = meter("oracle")) {
-            Redundancy redundancy = redundancy(patience, meter);
-            return off.isEmpty() ? each(redundancy, patience, meter) : together(off, redundancy, patience);
+        SearchBudget usual = SearchBudget.DEFAULT;
+        SearchBudget patience = new SearchBudget(seedOptions.seed(), usual.runs(), most == null ? usual.steps() : most);
+        try (ProgressReporter progress = progressReporter("oracle")) {
+            Redundancy redundancy = redundancy(patience, progress);
+            return off.isEmpty() ? each(redundancy, patience, progress) : together(off, redundancy, patience);
         }
     }
 
@@ -114,17 +114,17 @@ final class OracleCommand extends Command {
     private Set<String> off() {
         Set<String> off = new LinkedHashSet<>();
         for (String word : without) {
-            List<String> meant = OracleChecks.meant(word);
-            if (meant.isEmpty()) {
+            List<String> expanded = OracleChecks.expandName(word);
+            if (expanded.isEmpty()) {
                 throw new BadInput("--without " + word
                         + ": unknown, expected a part of the oracle; see pagetwin-dev oracle --list");
             }
-            off.addAll(meant);
+            off.addAll(expanded);
         }
         return off;
     }
 
-    private Redundancy redundancy(SearchBudget patience, ProgressReporter meter) {
+    private Redundancy redundancy(SearchBudget patience, ProgressReporter progress) {
         for (String id : chosen) {
             Names.bug("--bug", id);
         }
@@ -133,7 +133,7 @@ final class OracleCommand extends Command {
         int done = 0;
         for (Path file : files) {
             String name = String.valueOf(file.getFileName());
-            meter.at(name, done++, files.size());
+            progress.at(name, done++, files.size());
             if (!chosen.isEmpty() && !chosen.contains(name.replace(Counterexamples.ENDING, ""))) {
                 continue;
             }
@@ -155,10 +155,10 @@ final class OracleCommand extends Command {
         }
     }
 
-    private int each(Redundancy redundancy, SearchBudget patience, ProgressReporter meter) {
+    private int each(Redundancy redundancy, SearchBudget patience, ProgressReporter progress) {
         List<CheckContribution> rows = new ArrayList<>();
         for (OracleCheck part : OracleChecks.ALL) {
-            meter.at("without " + part.name(), rows.size(), OracleChecks.ALL.size());
+            progress.at("without " + part.name(), rows.size(), OracleChecks.ALL.size());
             rows.add(redundancy.worth(part));
         }
         boolean whole = redundancy.bugs() == SeededBugs.ALL.size();

@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Examples:", "  pagetwin-dev sources", "  pagetwin-dev sources 6.12 ~/linux --for 1m --out found"
         })
 final class SourcesCommand extends Command {
-    private static final Duration USUAL = Duration.ofSeconds(10);
+    private static final Duration DEFAULT = Duration.ofSeconds(10);
 
     /** Each file, with the files that it needs in some versions. */
     private static final Map<String, List<String>> FILES = new LinkedHashMap<>();
@@ -66,10 +66,10 @@ final class SourcesCommand extends Command {
     private List<String> kernels = new ArrayList<>();
 
     @ArgGroup
-    private BudgetOptions effort = new BudgetOptions();
+    private BudgetOptions budgetOptions = new BudgetOptions();
 
     @Mixin
-    private SeedOptions chance = new SeedOptions();
+    private SeedOptions seedOptions = new SeedOptions();
 
     @Mixin
     private KernelCacheOptions choice = new KernelCacheOptions();
@@ -85,7 +85,7 @@ final class SourcesCommand extends Command {
 
     @Override
     public Integer call() {
-        heed();
+        pollsStop();
         if (out != null) {
             Output.checkWritable(out);
         }
@@ -113,15 +113,15 @@ final class SourcesCommand extends Command {
         if (stop().requested() || !Files.exists(sources.get(0))) {
             return;
         }
-        try (ProgressReporter meter = meter("sources")) {
+        try (ProgressReporter progress = progressReporter("sources")) {
             SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
-            List<Counterexample> found = found(design, kernel + ", " + name, meter);
+            List<Counterexample> found = found(design, kernel + ", " + name, progress);
             holds &= found.isEmpty();
             if (found.isEmpty()) {
-                tell(kernel, name, paint().good("PASS"));
+                report(kernel, name, paint().good("PASS"));
             }
             for (Counterexample cex : found) {
-                tell(kernel, name, paint().bad("FAIL: " + cex.divergence().summary()));
+                report(kernel, name, paint().bad("FAIL: " + cex.divergence().summary()));
                 if (out != null) {
                     Path directory = out.resolve(kernel.replaceAll(".*/(?=.)", ""));
                     wrote(directory.resolve(cex.id() + Counterexamples.ENDING), cex, false);
@@ -133,39 +133,39 @@ final class SourcesCommand extends Command {
                     .filter(line -> line.contains("error: "))
                     .findFirst()
                     .orElse(e.lines().get(0));
-            tell(kernel, name, paint().unsure("INCONCLUSIVE: " + why));
+            report(kernel, name, paint().inconclusive("INCONCLUSIVE: " + why));
         }
     }
 
-    private void tell(String kernel, String name, String what) {
+    private void report(String kernel, String name, String what) {
         out().printf("%-8s  %-10s  %s%n", kernel, name, what);
         out().flush();
     }
 
     /** One counterexample per kind of failure. */
-    private List<Counterexample> found(SourceDesign design, String what, ProgressReporter meter) {
+    private List<Counterexample> found(SourceDesign design, String what, ProgressReporter progress) {
         List<Preset> presets = Presets.ALL.stream()
-                .filter(preset -> design.matters(preset.bounds()))
+                .filter(preset -> design.isExercised(preset.bounds()))
                 .map(preset -> PairModelSource.fitting(preset, design))
                 .toList();
         List<FailureIdentity> seen = new ArrayList<>();
         List<Counterexample> found = new ArrayList<>();
         int done = 0;
         for (Preset preset : presets) {
-            Long steps = effort.steps();
+            Long steps = budgetOptions.steps();
             Limit limit = steps == null
-                    ? Limit.ofTime(effort.time(USUAL).dividedBy(presets.size()))
+                    ? Limit.ofTime(budgetOptions.time(DEFAULT).dividedBy(presets.size()))
                     : Limit.ofSteps(steps / presets.size());
             RandomSearch search = new RandomSearch(preset, design, Compare.STATE);
             int at = done++;
             RandomSearch.Found one = search.run(
-                    chance.seed(),
+                    seedOptions.seed(),
                     limit.or(stop()),
-                    (name, n, all) -> meter.at(what + ", " + name, at, presets.size()),
+                    (name, n, all) -> progress.at(what + ", " + name, at, presets.size()),
                     run -> !seen.contains(FailureIdentity.of(run.divergence())));
             if (one != null) {
                 seen.add(FailureIdentity.of(one.divergence()));
-                found.add(new Hunt(chance.seed(), stop())
+                found.add(new Hunt(seedOptions.seed(), stop())
                         .design(design, preset, one, search.coverage().steps()));
             }
         }

@@ -63,11 +63,11 @@ final class TagsCommand extends Command {
 
     @Override
     public Integer call() {
-        heed();
+        pollsStop();
         int granules = granules();
         List<Row> rows;
-        try (ProgressReporter meter = meter("tags")) {
-            rows = new StoreCosts(seed, pages, granules, rounds).measure(meter::at, stop());
+        try (ProgressReporter progress = progressReporter("tags")) {
+            rows = new StoreCosts(seed, pages, granules, rounds).measure(progress::at, stop());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -30,7 +30,7 @@ final class Background {
     private static final int TAGGED_ONE_IN = 10;
 
     private static final int SAMPLES = 64;
-    private static final int MOST_TRIES = 8;
+    private static final int MAX_TRIES = 8;
 
     private final Kernel kernel;
     private final KernelView view;
@@ -48,13 +48,13 @@ final class Background {
     private long verified;
 
     /** Creates an empty workload for a freshly booted kernel. */
-    Background(Kernel kernel, Window window, int pagesASpace, long seed) {
+    Background(Kernel kernel, Window window, int pagesPerMm, long seed) {
         this.kernel = kernel;
         this.view = kernel.view();
         this.window = window;
         this.geometry = window.geometry();
         this.random = new SplittableRandom(seed);
-        this.len = pagesASpace;
+        this.len = pagesPerMm;
         this.root = window.mm() > 0 ? 0 : window.bounds().mms();
         this.packed = new byte[geometry.tagBytes()];
         this.tags = new byte[geometry.granules()];
@@ -91,9 +91,9 @@ final class Background {
         }
         int first = 0;
         while (freeMms.size() > spare && !stop.requested()) {
-            int overlap = window.frame() + window.bounds().pages();
-            if (first < overlap && first + len > window.frame()) {
-                first = overlap;
+            int race = window.frame() + window.bounds().pages();
+            if (first < race && first + len > window.frame()) {
+                first = race;
             }
             if (first + len > geometry.frames() - geometry.frames() / 16) {
                 return;
@@ -147,7 +147,7 @@ final class Background {
      * @param quiet whether swapoff may drain the swap slot cache, which is shared with the {@link Window}
      */
     void act(boolean quiet) {
-        for (int i = 0; i < MOST_TRIES; i++) {
+        for (int i = 0; i < MAX_TRIES; i++) {
             Space space = switch (random.nextInt(8)) {
                 case 0 -> fork(any(Space::alone));
                 case 1 -> exit(any(s -> !s.alone()));
@@ -166,7 +166,7 @@ final class Background {
     }
 
     private @Nullable Space any(Predicate<Space> test) {
-        for (int i = 0; i < MOST_TRIES && !spaces.isEmpty(); i++) {
+        for (int i = 0; i < MAX_TRIES && !spaces.isEmpty(); i++) {
             Space space = spaces.get(random.nextInt(spaces.size()));
             if (test.test(space)) {
                 return space;
@@ -254,7 +254,7 @@ final class Background {
 
     private void flush(int device) {
         for (int i = 0; i < geometry.slotsPerDevice(); i++) {
-            if (view.slotState(geometry.slot(device, i)) == SlotState.RETURNING) {
+            if (view.slotState(geometry.slot(device, i)) == SlotState.IN_SLOT_CACHE) {
                 done("flush-slot", kernel.flushSlot.flushSlot(geometry.slot(device, i)));
             }
         }
@@ -356,7 +356,7 @@ final class Background {
                 || view.slotData(Ids.slot(slot)) != space.data(page)) {
             return "has wrong data in swap, or is on the wrong swap device";
         }
-        boolean has = view.dueTags(space.mm, Ids.vpn(va), Ids.slot(slot), tags);
+        boolean has = view.expectedTags(space.mm, Ids.vpn(va), Ids.slot(slot), tags);
         return has == space.tagged && (!has || alike(space, page)) ? "" : "has wrong saved tags";
     }
 

@@ -12,19 +12,19 @@ import dev.pagetwin.impl.Geometry;
  */
 public record KernelSize(long memory, long swap, int page) {
     /** Minimum RAM in bytes. */
-    public static final long LEAST = 16L << 20;
+    public static final long MIN = 16L << 20;
 
     /** Maximum RAM in bytes, limited by the simulated kernel's arrays. */
-    public static final long MOST = 64L << 30;
+    public static final long MAX = 64L << 30;
 
-    private static final int MOST_PAGES_A_SPACE = 8192;
+    private static final int MAX_PAGES_PER_MM = 8192;
     private static final int SPACES = 64;
     private static final int SPARE = 16;
     private static final int OFFSETS = 64;
     private static final int GRANULE = 16;
 
     public KernelSize {
-        if (memory < LEAST || memory > MOST || swap < memory / 64 || swap > memory) {
+        if (memory < MIN || memory > MAX || swap < memory / 64 || swap > memory) {
             throw new IllegalArgumentException("memory=" + memory + " with swap=" + swap);
         }
     }
@@ -34,8 +34,8 @@ public record KernelSize(long memory, long swap, int page) {
     }
 
     /** Pages per address space of the background workload. */
-    int pagesASpace() {
-        return Math.max(1, Math.min(MOST_PAGES_A_SPACE, frames() / SPACES));
+    int pagesPerMm() {
+        return Math.max(1, Math.min(MAX_PAGES_PER_MM, frames() / SPACES));
     }
 
     /** The number of address spaces reserved for background forks. */
@@ -50,10 +50,10 @@ public record KernelSize(long memory, long swap, int page) {
 
     /** The resources available to the background workload. */
     SpareCapacity room() {
-        int devices = Geometry.MOST_DEVICES;
+        int devices = Geometry.MAX_DEVICES;
         return new SpareCapacity(
-                frames() / pagesASpace() + SPARE + 1,
-                2 * pagesASpace(),
+                frames() / pagesPerMm() + SPARE + 1,
+                2 * pagesPerMm(),
                 frames(),
                 devices,
                 (int) (swap / page / devices),

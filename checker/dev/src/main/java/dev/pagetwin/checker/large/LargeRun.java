@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * then verifies every page.
  */
 final class LargeRun {
-    private static final int TELL_EVERY = 10_000;
+    private static final int PROGRESS_INTERVAL = 10_000;
     private static final int LAST_ONE_IN = 50;
 
     private final LargeSearch.Plan plan;
@@ -64,7 +64,7 @@ final class LargeRun {
         Kernel kernel = window.enter(design);
         Coverage coverage = new Coverage();
         CompareInterval pace = new CompareInterval(plan.compareEvery(), plan.kernelEvery());
-        Background background = new Background(kernel, window, plan.size().pagesASpace(), seed);
+        Background background = new Background(kernel, window, plan.size().pagesPerMm(), seed);
         Twin twin = new Twin(window, kernel, Compare.STATE, coverage, pace);
         long begun = System.nanoTime();
         long[] taken = {0, 0};
@@ -72,7 +72,7 @@ final class LargeRun {
                 guarded(twin, taken, () -> background.fill(plan.size().spare(), stop));
         if (divergence == null) {
             begun = System.nanoTime();
-            divergence = walk(twin, background, seed, steps, taken, progress, stop);
+            divergence = randomRun(twin, background, seed, steps, taken, progress, stop);
         }
         long nanos = System.nanoTime() - begun;
         if (divergence == null) {
@@ -94,19 +94,19 @@ final class LargeRun {
                 divergence);
     }
 
-    private @Nullable Divergence walk(
+    private @Nullable Divergence randomRun(
             Twin twin, Background background, long seed, long steps, long[] taken, LongConsumer progress, Stop stop) {
-        Generator.Walk walk = draw.usual().walk(seed);
+        Generator.RandomRun randomRun = draw.usual().randomRun(seed);
         long phases = 0;
-        int left = walk.length();
+        int left = randomRun.length();
         while (taken[0] < steps && !stop.requested()) {
             if (left-- == 0) {
                 phases++;
                 Generator generator = draw.at(taken[0], steps);
-                walk = phases % 2 == 0 ? generator.walk(seed + phases) : generator.tidying(seed + phases);
-                left = walk.length() - 1;
+                randomRun = phases % 2 == 0 ? generator.randomRun(seed + phases) : generator.cleanup(seed + phases);
+                left = randomRun.length() - 1;
             }
-            Op op = walk.next(twin.machine());
+            Op op = randomRun.next(twin.machine());
             taken[0]++;
             Divergence divergence = twin.step(op);
             // A rejected cleanup step means that cleanup is complete.
@@ -119,7 +119,7 @@ final class LargeRun {
             if (divergence != null) {
                 return divergence;
             }
-            if (taken[0] % TELL_EVERY == 0) {
+            if (taken[0] % PROGRESS_INTERVAL == 0) {
                 progress.accept(taken[0]);
             }
         }
@@ -131,13 +131,13 @@ final class LargeRun {
      * time.
      */
     private static boolean isQuiet(Machine m) {
-        return !m.slots().any(slot -> slot.state() == SlotState.RETURNING)
-                && !m.devices().any(state -> state == SwapDeviceState.LEAVING);
+        return !m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)
+                && !m.devices().any(state -> state == SwapDeviceState.IN_SWAPOFF);
     }
 
     private static @Nullable Divergence guarded(Twin twin, long[] taken, Runnable background) {
         try {
-            return twin.aside(background);
+            return twin.inBackground(background);
         } catch (RuntimeException | AssertionError e) {
             String wrong = String.valueOf(e.getMessage());
             Difference difference = new Difference("the background", "expected page contents", wrong);

@@ -50,7 +50,7 @@ interface Check {
     int STATES = 300;
 
     /** The most operations of one kind to try in each state. */
-    int MOST_OF_A_KIND = 4;
+    int MAX_OF_A_KIND = 4;
 
     /** Rejections and snapshot restore are tested in one of this many states. */
     int REJECTING = 4;
@@ -78,26 +78,26 @@ interface Check {
             Counterexample cex = Counterexamples.load(bug.file());
             replays.add(() -> replay(bug, cex));
         }
-        List<Check> walks = new ArrayList<>();
+        List<Check> runs = new ArrayList<>();
         for (Preset preset : Presets.ALL) {
-            walks.add(() -> walk(preset, Reference.MTE));
+            runs.add(() -> randomRun(preset, Reference.MTE));
         }
         for (Preset preset :
                 Presets.ALL.stream().filter(p -> p.name().startsWith("medium")).toList()) {
             for (Design design : designs(preset.bounds())) {
                 Bounds own = preset.bounds()
                         .withProfile(design.profile(preset.bounds().profile()));
-                walks.add(() -> walk(preset.withBounds(own), design));
+                runs.add(() -> randomRun(preset.withBounds(own), design));
             }
         }
         for (Design design : LARGE) {
-            walks.add(() -> large(design));
+            runs.add(() -> large(design));
         }
         List<Check> searches = new ArrayList<>();
         for (String name : SMALLEST) {
             searches.add(() -> search(Objects.requireNonNull(Presets.named(name))));
         }
-        return List.of(replays, walks, searches);
+        return List.of(replays, runs, searches);
     }
 
     /** The designs beside the reference that agree with the specification within these bounds. */
@@ -122,7 +122,7 @@ interface Check {
     }
 
     /** A random lockstep test that also periodically tries operations that must be rejected. */
-    private static Killer walk(Preset preset, Design design) {
+    private static Killer randomRun(Preset preset, Design design) {
         List<List<Op>> alphabet = preset.alphabet();
         Window window = Window.whole(preset.bounds());
         Kernel kernel = window.enter(design);
@@ -131,8 +131,8 @@ interface Check {
         Generator generator = new Generator(preset);
         Random random = new Random(preset.name().hashCode());
         Machine machine = Machine.boot(preset.bounds());
-        Generator.Walk walk = generator.walk(random.nextLong());
-        int left = walk.length();
+        Generator.RandomRun randomRun = generator.randomRun(random.nextLong());
+        int left = randomRun.length();
         for (int i = 0; i < STATES; i++) {
             if (i % REJECTING == 0) {
                 Snapshot now = earlier == null ? null : kernel.snapshot();
@@ -143,10 +143,10 @@ interface Check {
                 earlier = now;
             }
             if (left-- == 0) {
-                walk = i % 2 == 0 ? generator.walk(random.nextLong()) : generator.tidying(random.nextLong());
-                left = walk.length();
+                randomRun = i % 2 == 0 ? generator.randomRun(random.nextLong()) : generator.cleanup(random.nextLong());
+                left = randomRun.length();
             }
-            Op op = walk.next(machine);
+            Op op = randomRun.next(machine);
             Outcome outcome = op.apply(machine);
             Divergence divergence = judge.step(op, machine, outcome, i, Compare.STATE);
             if (divergence != null) {
@@ -169,7 +169,7 @@ interface Check {
 
     private static boolean rejects(StepChecker judge, Machine machine, List<List<Op>> alphabet, Random random) {
         for (List<Op> kind : alphabet) {
-            int every = kind.size() / MOST_OF_A_KIND + 1;
+            int every = kind.size() / MAX_OF_A_KIND + 1;
             for (int i = random.nextInt(every); i < kind.size(); i += every) {
                 Rejection reason = kind.get(i).guard(machine);
                 if (reason != null && !judge.isRejected(new Binding(kind.get(i)), reason)) {
@@ -181,7 +181,7 @@ interface Check {
     }
 
     private static Killer large(Design design) throws InterruptedException {
-        KernelSize size = new KernelSize(KernelSize.LEAST, KernelSize.LEAST / 4, 4 << 10);
+        KernelSize size = new KernelSize(KernelSize.MIN, KernelSize.MIN / 4, 4 << 10);
         Preset real = Objects.requireNonNull(Presets.named("real"));
         Bounds bounds = real.bounds().withGranules(size.granules());
         Preset own = real.withBounds(bounds.withProfile(design.profile(bounds.profile())));

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Main {
     /** The minimum kill rate. Some mutants are equivalent to the original. */
-    private static final double LEAST = 0.8;
+    private static final double MIN = 0.8;
 
     private static final Path DIRECTORY =
             Path.of(System.getProperty("pagetwin.root", ".."), "checker", "dev", "target", "mutation");
@@ -47,8 +47,8 @@ public final class Main {
         });
         System.out.println(row("all", all));
         System.out.println("each mutant, and who killed it: " + results.normalize());
-        if (score(all) < LEAST) {
-            System.out.printf(Locale.ROOT, "fails: below %.0f%%%n", 100 * LEAST);
+        if (score(all) < MIN) {
+            System.out.printf(Locale.ROOT, "fails: below %.0f%%%n", 100 * MIN);
             System.exit(1);
         }
     }

@@ -18,7 +18,7 @@ import org.pitest.mutationtest.engine.MutationDetails;
  */
 public final class Worker {
     /** The CPU limit per check in seconds, far above the slowest check. */
-    private static final long MOST = 20;
+    private static final long MAX = 20;
 
     private static volatile long begun = Long.MAX_VALUE;
 
@@ -77,7 +77,7 @@ public final class Worker {
     /** Exits the JVM if a check hangs. Uses CPU time, so host load does not matter. */
     private static void watch() {
         Thread watch = new Thread(() -> {
-            while (processorTime() - begun < TimeUnit.SECONDS.toNanos(MOST)) {
+            while (processorTime() - begun < TimeUnit.SECONDS.toNanos(MAX)) {
                 try {
                     TimeUnit.MILLISECONDS.sleep(200);
                 } catch (InterruptedException e) {

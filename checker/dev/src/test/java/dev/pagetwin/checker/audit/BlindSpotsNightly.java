@@ -22,9 +22,9 @@ class BlindSpotsNightly {
         CoveragePoints met = new CoveragePoints();
         long share = BlindSpots.USUAL_STEPS / Presets.ALL.size() + 1;
         for (Preset preset : Presets.ALL) {
-            GeneratorCoverage walks = new GeneratorCoverage(preset);
-            walks.run(0, share);
-            met.add(walks.spots());
+            GeneratorCoverage runs = new GeneratorCoverage(preset);
+            runs.run(0, share);
+            met.add(runs.spots());
         }
         List<CoverageModel.Reachable> explored = new ArrayList<>();
         for (Preset preset : Presets.family("tiny")) {

@@ -17,7 +17,7 @@ class BlindSpotsTest {
     private static final Preset TINY = Objects.requireNonNull(Presets.named("tiny-reuse"));
 
     private static final int REJECTIONS = 390;
-    private static final int OVERLAPS = 1150;
+    private static final int RACES = 1150;
     private static final int PAIRS = 2000;
     private static final int TRIPLES = 350;
 
@@ -39,15 +39,15 @@ class BlindSpotsTest {
     void inAThousandStepsOfEachPresetMostIsReached() {
         CoveragePoints met = new CoveragePoints();
         for (Preset preset : Presets.ALL) {
-            GeneratorCoverage walks = new GeneratorCoverage(preset);
-            walks.run(0, 1000);
-            assertThat(walks.steps()).isEqualTo(1000);
-            met.add(walks.spots());
+            GeneratorCoverage runs = new GeneratorCoverage(preset);
+            runs.run(0, 1000);
+            assertThat(runs.steps()).isEqualTo(1000);
+            met.add(runs.spots());
         }
         BlindSpots report = new BlindSpots(Presets.ALL.size(), 1000L * Presets.ALL.size(), 0, met, false, List.of());
         assertThat(report.inSpite()).isEmpty();
         assertThat(report.met(Group.REJECTIONS)).isGreaterThanOrEqualTo(REJECTIONS);
-        assertThat(report.met(Group.OVERLAPS)).isGreaterThanOrEqualTo(OVERLAPS);
+        assertThat(report.met(Group.RACES)).isGreaterThanOrEqualTo(RACES);
         assertThat(report.met(Group.PAIRS)).isGreaterThanOrEqualTo(PAIRS);
         assertThat(met.paths().count()).isGreaterThanOrEqualTo(TRIPLES);
         assertThat(report.missed()).isEmpty();

@@ -88,7 +88,7 @@ class RedundancyTest {
     @Test
     void propertiesAndComparisonsEachFindMostBugsAloneAndNeitherAll() {
         for (String half : List.of("properties", "comparisons")) {
-            Map<Detection, Long> fates = fates(OracleChecks.meant(half));
+            Map<Detection, Long> fates = fates(OracleChecks.expandName(half));
             assertThat(fates.getOrDefault(Detection.SAME, 0L))
                     .isBetween(SeededBugs.ALL.size() / 2L, SeededBugs.ALL.size() - 1L);
         }

@@ -56,7 +56,7 @@ class BlessTest {
     void proseStaysWithItsSteps() throws IOException {
         edit("---\\n\\z", "why      The flag stays because nobody clears it.\n---\n");
         edit("(?m)^title .*(\\n .*)*$", "title    A better title");
-        edit("(?m)^#.*(\\n#.*)*$", "# A better story");
+        edit("(?m)^#.*(\\n#.*)*$", "# A better description");
         String edited = Files.readString(file);
         assertThat(bless(1)).isEqualTo("unchanged");
         assertThat(bless(2)).isIn("unchanged", "kept: as short, other steps");
@@ -65,7 +65,7 @@ class BlessTest {
 
     @Test
     void whatDiffersInMoreThanProseIsWrittenAgain() throws IOException {
-        edit("(?m)^#.*(\\n#.*)*$", "# A better story");
+        edit("(?m)^#.*(\\n#.*)*$", "# A better description");
         String edited = Files.readString(file);
         edit("(?m)^breaks .*$", "breaks   NoLostData");
         assertThat(bless(1)).isEqualTo("updated, prose kept");

@@ -25,7 +25,7 @@ class LargeCommandTest {
     private static JsonObject withoutTiming(Ran ran) {
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
         assertThat(json.remove("timing").getAsJsonObject().keySet())
-                .containsExactly("seconds", "steps-a-second", "heap-bytes");
+                .containsExactly("seconds", "steps-per-second", "heap-bytes");
         return json;
     }
 
@@ -37,7 +37,7 @@ class LargeCommandTest {
         assertThat(one.get("steps").getAsInt()).isEqualTo(STEPS);
         assertThat(one.get("rounds").getAsInt()).isEqualTo(3);
         assertThat(one.get("divergence").isJsonNull()).isTrue();
-        assertThat(one.get("background-looked-at").getAsLong())
+        assertThat(one.get("background-checks").getAsLong())
                 .isGreaterThanOrEqualTo(one.get("background-pages").getAsLong());
     }
 

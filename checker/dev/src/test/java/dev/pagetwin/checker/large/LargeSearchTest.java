@@ -36,7 +36,7 @@ class LargeSearchTest {
 
     private static LargeSearch.Found search(Design design, String name, int page, long steps, int threads)
             throws InterruptedException {
-        KernelSize size = new KernelSize(KernelSize.LEAST, KernelSize.LEAST / 4, page);
+        KernelSize size = new KernelSize(KernelSize.MIN, KernelSize.MIN / 4, page);
         Preset preset = Objects.requireNonNull(Presets.named(name));
         Preset chosen = preset.withBounds(preset.bounds().withGranules(size.granules()));
         LargeSearch.Plan plan = new LargeSearch.Plan(chosen, size, true, steps, steps / 3, 25, 100, MANY);
@@ -67,7 +67,7 @@ class LargeSearchTest {
         LargeSearch.Found two = search(Designs.reference(), "real", 4 << 10, 3_000, 2);
         assertThat(two.calls()).isEqualTo(one.calls());
         assertThat(two.verified()).isEqualTo(one.verified());
-        assertThat(two.coverage().premises()).isEqualTo(one.coverage().premises());
+        assertThat(two.coverage().preconditions()).isEqualTo(one.coverage().preconditions());
     }
 
     /** Each bug is in code reached by the random steps alone, or by the background workload too. */

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.storage;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -33,8 +33,8 @@ final class BlockBugs {
                     "derived from RFC v2 of " + Subjects.TAG_STORAGE,
                     range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
-                        public boolean withheld(@PfnNo int frame) {
-                            return super.withheld(frame) || k.storage.users(frame) > 0;
+                        public boolean unavailableForData(@PfnNo int frame) {
+                            return super.unavailableForData(frame) || k.storage.users(frame) > 0;
                         }
                     })),
             storage(
@@ -66,7 +66,7 @@ final class BlockBugs {
                     "tiny-storage-large",
                     "TagBlockCountMatchesUsers",
                     "a prototype that preceded " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {
                             super.take(block, 1);
@@ -82,7 +82,7 @@ final class BlockBugs {
                     "tiny-storage",
                     "TagBlockCountMatchesUsers",
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void release(@PfnNo int block, int less) {
                             super.release(block, Math.min(less, users(block) - 1));
@@ -93,7 +93,7 @@ final class BlockBugs {
                     "tiny-storage-protect",
                     "TagBlockCountMatchesUsers",
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void take(@PfnNo int block, int more) {
                             if (users(block) == 0) {
@@ -106,7 +106,7 @@ final class BlockBugs {
                     "tiny-storage-large",
                     "TagStorageCoversFolio",
                     "derived from " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             super.setReserved(head, 1);
@@ -117,7 +117,7 @@ final class BlockBugs {
                     "tiny-storage-split",
                     "TagBlockCountMatchesUsers",
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void release(@PfnNo int block, int less) {
                             super.release(block, users(block));
@@ -126,6 +126,6 @@ final class BlockBugs {
 
     /** Overrides the computation of the tag storage blocks that a page range needs. */
     private static Reference range(Function<TagRegion, BlockRange> range) {
-        return seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames, range));
+        return replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames, range));
     }
 }

@@ -25,7 +25,7 @@ final class ContpteAgeBugs {
                     "review of " + Subjects.LAZYFREE,
                     tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean asks(int flags, int flag) {
+                        protected boolean hasFlag(int flags, int flag) {
                             return (flags | flag) != 0;
                         }
                     })),

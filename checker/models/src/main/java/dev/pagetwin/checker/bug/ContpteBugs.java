@@ -80,8 +80,8 @@ final class ContpteBugs {
                     "synthetic",
                     tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean takeAll(int mm, int first) {
-                            super.takeAll(mm, first);
+                        protected boolean clearBlock(int mm, int first) {
+                            super.clearBlock(mm, first);
                             return false;
                         }
                     })),

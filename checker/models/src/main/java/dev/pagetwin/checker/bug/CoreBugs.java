@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -31,7 +31,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "SwapCountMatchesEntries",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean duplicate(int slot) {
                             return true;
@@ -42,7 +42,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "EmptyEntryReadsZero",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copySwap(int mm, int child, int va, long pte) {
                             setParent(mm, va, PteCodec.swapShared(pte));
@@ -53,7 +53,7 @@ final class CoreBugs {
                     "tiny-madvise-fork",
                     AGREEMENT,
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean needsCopy(int mm, int va) {
                             return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
@@ -64,7 +64,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected long wrprotect(long pte) {
                             return pte;
@@ -75,7 +75,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             return true;
@@ -86,7 +86,7 @@ final class CoreBugs {
                     "tiny-pin",
                     "ProgramReadsItsData",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyPage(int to, int from, boolean tagged) {
                             copyTags(to, from, tagged);
@@ -97,7 +97,7 @@ final class CoreBugs {
                     "tiny-protect",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Mprotect.class, k -> new Mprotect(k) {
+                    replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected boolean isAlone(int pfn) {
                             return true;
@@ -108,7 +108,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "RefcountMatchesReferences",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
@@ -120,7 +120,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "SwapCountMatchesEntries",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean unchanged(long pte, int from) {
                             return true;
@@ -131,7 +131,7 @@ final class CoreBugs {
                     "tiny-fork",
                     "MappedPageIsAllocated",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void replace(int mm, int va, long pte, int from, int to) {
                             super.replace(mm, va, pte, from, to);
@@ -143,7 +143,7 @@ final class CoreBugs {
                     "tiny-swap",
                     "MapcountMatchesMappings",
                     "synthetic",
-                    seam(Zap.class, k -> new Zap(k) {
+                    replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void removeRmap(int pfn) {}
                     })),
@@ -152,7 +152,7 @@ final class CoreBugs {
                     "tiny-sync",
                     "SlotInUseIsReferenced",
                     "synthetic",
-                    seam(Zap.class, k -> new Zap(k) {
+                    replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void swapFree(int slot) {}
                     })),
@@ -161,7 +161,7 @@ final class CoreBugs {
                     "tiny-sync",
                     "CachedSlotIsInUse",
                     "synthetic",
-                    seam(Release.class, k -> new Release(k) {
+                    replacing(Release.class, k -> new Release(k) {
                         @Override
                         public void swapFree(int slot) {
                             super.swapFree(slot);
@@ -175,7 +175,7 @@ final class CoreBugs {
                     "tiny-sync",
                     "SwapEntrySlotIsInUse",
                     "synthetic",
-                    seam(FreeSwap.class, k -> new FreeSwap(k) {
+                    replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
                             if (k.swap.count(slot) > 0) {
@@ -189,7 +189,7 @@ final class CoreBugs {
                     "tiny-sync",
                     "SlotHasOnePage",
                     "synthetic",
-                    seam(Readahead.class, k -> new Readahead(k) {
+                    replacing(Readahead.class, k -> new Readahead(k) {
                         @Override
                         protected @Nullable Rejection unreadable(int slot) {
                             Rejection no = super.unreadable(slot);
@@ -201,19 +201,24 @@ final class CoreBugs {
                     "tiny-sync",
                     AGREEMENT,
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean held(int pfn, boolean busy) {
                             return false;
                         }
                     })),
-            bug("drop-of-dirty-page", "tiny-swap", "NoLostData", "synthetic", seam(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean mustBeWritten(int pfn) {
-                    return false;
-                }
-            })),
-            bug("unmap-loses-dirty", "tiny-swap", AGREEMENT, "synthetic", seam(Reclaim.class, k -> new Reclaim(k) {
+            bug(
+                    "drop-of-dirty-page",
+                    "tiny-swap",
+                    "NoLostData",
+                    "synthetic",
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean needsWriteback(int pfn) {
+                            return false;
+                        }
+                    })),
+            bug("unmap-loses-dirty", "tiny-swap", AGREEMENT, "synthetic", replacing(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void keepDirty(long pte, int pfn) {}
             })),
@@ -222,7 +227,7 @@ final class CoreBugs {
                     "tiny-swap",
                     AGREEMENT,
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void written(int pfn) {
                             super.written(pfn);

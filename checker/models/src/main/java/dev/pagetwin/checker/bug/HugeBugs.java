@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -19,9 +19,9 @@ final class HugeBugs {
                     "tiny-pmd",
                     "ExposedTagsAreValid",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected long splitEntry(long pte, int distance) {
+                        protected long pteAfterSplit(long pte, int distance) {
                             if (distance > 0 && PteCodec.isPresent(pte)) {
                                 k.frames.clearTagFlags(PteCodec.pfn(pte));
                             }
@@ -33,7 +33,7 @@ final class HugeBugs {
                     "tiny-pmd",
                     "RefcountMatchesReferences",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     })),
@@ -42,7 +42,7 @@ final class HugeBugs {
                     "tiny-pmd",
                     "ExposedTagsAreValid",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte, int distance) {
                             if (distance == 0) {
@@ -55,7 +55,7 @@ final class HugeBugs {
                     "tiny-pmd",
                     "ExposedTagsAreValid",
                     "synthetic, based on commit adfb6609c680",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
                             int pages = k.mms.pages(mm, va);
@@ -74,7 +74,7 @@ final class HugeBugs {
                     "tiny-pmd",
                     "PmdMapsOneFolio",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void splitAcross(int mm, int first, int last) {}
                     })),
@@ -83,7 +83,7 @@ final class HugeBugs {
                     "tiny-pmd-migrate",
                     "MapcountMatchesMappings",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void zapMigration(int pfn) {
                             for (int i = 0; i < k.frames.pages(pfn); i++) {
@@ -96,7 +96,7 @@ final class HugeBugs {
                     "tiny-pmd-fork",
                     "ExclusivePageHasOneOwner",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     })),
@@ -105,9 +105,9 @@ final class HugeBugs {
                     "tiny-pmd-fork",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
-                        protected long splitEntry(long pte, int distance) {
+                        protected long pteAfterSplit(long pte, int distance) {
                             return PteCodec.isMigration(pte)
                                     ? PteCodec.migration(
                                             PteCodec.migrationPfn(pte),
@@ -121,7 +121,7 @@ final class HugeBugs {
                     "tiny-pmd-mremap",
                     "PmdMapsOneFolio",
                     "synthetic",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearOld(int mm, int from) {}
                     })),
@@ -130,7 +130,7 @@ final class HugeBugs {
                     "tiny-pmd-free",
                     "EmptyEntryReadsZero",
                     "fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"",
-                    seam(Pmd.class, k -> new Pmd(k) {
+                    replacing(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void change(int mm, int va, long pte) {
                             super.change(mm, va, PteCodec.clean(pte));

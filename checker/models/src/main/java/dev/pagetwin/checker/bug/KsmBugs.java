@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -18,7 +18,7 @@ final class KsmBugs {
                     "tiny-ksm",
                     "ProgramReadsItsTags",
                     "prevented by commit 4d1a8a2dc0f4",
-                    seam(Ksm.class, k -> new Ksm(k) {
+                    replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean comparable(int pfn) {
                             return true;
@@ -29,7 +29,7 @@ final class KsmBugs {
                     "tiny-ksm",
                     "ZeroPageReadsZero",
                     "synthetic: a KSM variant of the bug fixed by commit 1ce6473d17e7",
-                    seam(Ksm.class, k -> new Ksm(k) {
+                    replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean likeZeroPage(int pfn) {
                             return k.frames.data(pfn) == 0;
@@ -40,24 +40,29 @@ final class KsmBugs {
                     "tiny-ksm",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Ksm.class, k -> new Ksm(k) {
+                    replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean isKsm(int pfn) {
                             return true;
                         }
                     })),
-            bug("ksm-protect-ignores-references", "tiny-ksm", AGREEMENT, "synthetic", seam(Ksm.class, k -> new Ksm(k) {
-                @Override
-                protected boolean held(int pfn, boolean busy) {
-                    return false;
-                }
-            })),
+            bug(
+                    "ksm-protect-ignores-references",
+                    "tiny-ksm",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Ksm.class, k -> new Ksm(k) {
+                        @Override
+                        protected boolean held(int pfn, boolean busy) {
+                            return false;
+                        }
+                    })),
             bug(
                     "ksm-forgets-reference",
                     "tiny-ksm",
                     "RefcountMatchesReferences",
                     "synthetic",
-                    seam(Ksm.class, k -> new Ksm(k) {
+                    replacing(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected void getMerged(int pfn) {}
                     })));

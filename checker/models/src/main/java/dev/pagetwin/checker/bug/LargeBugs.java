@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -58,7 +58,7 @@ final class LargeBugs {
                     "tiny-large-protect",
                     "NoLostTags",
                     "synthetic",
-                    seam(Mapping.class, k -> new Mapping(k) {
+                    replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected int firstSlot(int slot, int distance) {
                             return slot;
@@ -69,7 +69,7 @@ final class LargeBugs {
                     "tiny-large",
                     "MappedPageIsAllocated",
                     "synthetic",
-                    seam(Zap.class, k -> new Zap(k) {
+                    replacing(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void zapPresent(long pte, int pfn) {
                             super.zapPresent(pte, pfn);
@@ -83,7 +83,7 @@ final class LargeBugs {
                     "tiny-large",
                     "NoLostTags",
                     "synthetic",
-                    seam(FreeSwap.class, k -> new FreeSwap(k) {
+                    replacing(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
                         protected boolean hasUsers(int slot) {
                             int head = k.frames.head(k.swap.cachedAt(slot));
@@ -95,7 +95,7 @@ final class LargeBugs {
                     "tiny-split",
                     "NoLostTags",
                     "prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"",
-                    seam(Split.class, k -> new Split(k) {
+                    replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -107,7 +107,7 @@ final class LargeBugs {
                     "tiny-split-protect",
                     "NoLostTags",
                     "reproduces on Linux 6.1, 6.12 and 7.2",
-                    seam(Split.class, k -> new Split(k) {
+                    replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -123,7 +123,7 @@ final class LargeBugs {
                     "tiny-split-order",
                     "NoLostTags",
                     "reproduces on Linux 6.12 and 7.3",
-                    seam(Split.class, k -> new Split(k) {
+                    replacing(Split.class, k -> new Split(k) {
                         @Override
                         protected void splitTail(int tail, int head) {
                             super.splitTail(tail, head);
@@ -132,18 +132,23 @@ final class LargeBugs {
                             }
                         }
                     })),
-            bug("split-ignores-references", "tiny-split", AGREEMENT, "synthetic", seam(Split.class, k -> new Split(k) {
-                @Override
-                protected boolean held(int pfn, boolean busy) {
-                    return false;
-                }
-            })),
+            bug(
+                    "split-ignores-references",
+                    "tiny-split",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Split.class, k -> new Split(k) {
+                        @Override
+                        protected boolean held(int pfn, boolean busy) {
+                            return false;
+                        }
+                    })),
             bug(
                     "migrate-copies-first-tags-only",
                     "tiny-large-migrate",
                     AGREEMENT,
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
                             if (k.frames.head(from) == from) {
@@ -156,7 +161,7 @@ final class LargeBugs {
                     "tiny-collapse",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(Collapse.class, k -> new Collapse(k) {
+                    replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     })),
@@ -165,7 +170,7 @@ final class LargeBugs {
                     "tiny-collapse",
                     "FlagAfterTags",
                     "synthetic",
-                    seam(Collapse.class, k -> new Collapse(k) {
+                    replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void clearPage(int to) {
                             super.clearPage(to);
@@ -177,7 +182,7 @@ final class LargeBugs {
                     "tiny-collapse",
                     AGREEMENT,
                     "synthetic",
-                    seam(Collapse.class, k -> new Collapse(k) {
+                    replacing(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void abandonSources(int mm, int first, int last) {}
                     })));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -18,7 +18,7 @@ final class LargeSwapInBugs {
                     "tiny-large-swap-in",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+                    replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected void restore(int slot, int head) {
                             k.arch.swapRestore(slot, head);
@@ -29,9 +29,9 @@ final class LargeSwapInBugs {
                     "tiny-large-swap-in",
                     "MapcountMatchesMappings",
                     "synthetic",
-                    seam(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+                    replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
-                        protected boolean entriesUnchanged(int mm, int first, int slot, int pages) {
+                        protected boolean ptesSame(int mm, int first, int slot, int pages) {
                             return true;
                         }
                     })),
@@ -40,7 +40,7 @@ final class LargeSwapInBugs {
                     "tiny-large-swap-in",
                     AGREEMENT,
                     "synthetic",
-                    seam(LargeSwapIn.class, k -> new LargeSwapIn(k) {
+                    replacing(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
                         protected boolean inUse(int pfn) {
                             return false;

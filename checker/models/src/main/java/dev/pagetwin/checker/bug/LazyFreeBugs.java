@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -20,7 +20,7 @@ final class LazyFreeBugs {
                     "tiny-free",
                     "EmptyEntryReadsZero",
                     "synthetic",
-                    seam(Stg.class, k -> new Stg(k) {
+                    replacing(Stg.class, k -> new Stg(k) {
                         @Override
                         protected void dirty(int mm, int va) {}
                     })),
@@ -29,7 +29,7 @@ final class LazyFreeBugs {
                     "tiny-free",
                     "EmptyEntryReadsZero",
                     "synthetic",
-                    seam(LazyFree.class, k -> new LazyFree(k) {
+                    replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean written(int pfn) {
                             return false;
@@ -40,7 +40,7 @@ final class LazyFreeBugs {
                     "tiny-free",
                     AGREEMENT,
                     "synthetic",
-                    seam(LazyFree.class, k -> new LazyFree(k) {
+                    replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean held(int pfn, boolean busy) {
                             return false;
@@ -51,7 +51,7 @@ final class LazyFreeBugs {
                     "tiny-free",
                     "SwapCountMatchesEntries",
                     "synthetic",
-                    seam(LazyFree.class, k -> new LazyFree(k) {
+                    replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected void freeSwapAndCache(int slot) {}
                     })),
@@ -60,11 +60,11 @@ final class LazyFreeBugs {
                     "tiny-free",
                     "OnlyLazyFreeIsDiscardable",
                     "derived from madvise_free_pte_range; reproduces on Linux 6.1 and 6.12",
-                    seam(LazyFree.class, k -> new LazyFree(k) {
+                    replacing(LazyFree.class, k -> new LazyFree(k) {
                         @Override
                         protected boolean mappedOnce(int pfn) {
-                            boolean asks = k.frames.cached(pfn) || k.frames.dirty(pfn);
-                            return !asks || super.mappedOnce(pfn);
+                            boolean needsLock = k.frames.cached(pfn) || k.frames.dirty(pfn);
+                            return !needsLock || super.mappedOnce(pfn);
                         }
                     })));
 }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -26,7 +26,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     })),
@@ -35,7 +35,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     "FlagAfterTags",
                     "the ordering bug described in commit e059853d14ca",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {
                             if (k.frames.tagged(from)) {
@@ -49,7 +49,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     AGREEMENT,
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean tagged(int pfn, byte vma) {
                             return k.frames.tagged(pfn);
@@ -60,9 +60,9 @@ final class MigrateBugs {
                     "tiny-remap",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected Prot mostProt(long entry) {
+                        protected Prot maxProt(long entry) {
                             return Prot.RW;
                         }
                     })),
@@ -71,7 +71,7 @@ final class MigrateBugs {
                     "tiny-remap",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void copyMigration(int mm, int child, int va, long pte) {
                             k.mms.setPte(child, va, pte);
@@ -82,7 +82,7 @@ final class MigrateBugs {
                     "tiny-remap",
                     "WritablePageHasOneOwner",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean reusable(int pfn) {
                             boolean isolated = k.frames.locked(pfn) && k.frames.refcount(pfn) == 2;
@@ -94,7 +94,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     "DestinationHasOneSource",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putDestination(int to) {}
                     })),
@@ -103,7 +103,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     "MigrationEntryPageIsLocked",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {
                             return false;
@@ -114,7 +114,7 @@ final class MigrateBugs {
                     "tiny-migrate",
                     AGREEMENT,
                     "synthetic, based on \"migrate high-order folios in swap cache correctly\"",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     })),
@@ -123,22 +123,27 @@ final class MigrateBugs {
                     "tiny-migrate",
                     AGREEMENT,
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean held(int pfn, boolean busy) {
                             return busy;
                         }
                     })),
-            bug("move-loses-dirty", "tiny-migrate", AGREEMENT, "synthetic", seam(Migrate.class, k -> new Migrate(k) {
-                @Override
-                protected void moveDirty(int to, int from) {}
-            })),
+            bug(
+                    "move-loses-dirty",
+                    "tiny-migrate",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void moveDirty(int to, int from) {}
+                    })),
             bug(
                     "migrate-unmap-loses-dirty",
                     "tiny-migrate",
                     AGREEMENT,
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     })),
@@ -147,14 +152,19 @@ final class MigrateBugs {
                     "tiny-migrate",
                     "RefcountMatchesReferences",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putMapping(int pfn) {}
                     })),
-            bug("zap-puts-migrating-page", "tiny-migrate", AGREEMENT, "synthetic", seam(Zap.class, k -> new Zap(k) {
-                @Override
-                protected void zapMigration(int pfn) {
-                    k.release.put(pfn);
-                }
-            })));
+            bug(
+                    "zap-puts-migrating-page",
+                    "tiny-migrate",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Zap.class, k -> new Zap(k) {
+                        @Override
+                        protected void zapMigration(int pfn) {
+                            k.release.put(pfn);
+                        }
+                    })));
 }

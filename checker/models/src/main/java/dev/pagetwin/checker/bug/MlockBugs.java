@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.path.Reclaim;
@@ -18,7 +18,7 @@ final class MlockBugs {
             "tiny-mlock",
             SeededBug.AGREEMENT,
             "synthetic",
-            seam(Reclaim.class, k -> new Reclaim(k) {
+            replacing(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected @Nullable Rejection notLocked(int mm, int va) {
                     return null;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -20,7 +20,7 @@ final class MremapBugs {
                     "tiny-mremap",
                     AGREEMENT,
                     "synthetic",
-                    seam(Mremap.class, k -> new Mremap(k) {
+                    replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected int nextToMove(int mm, int from, int last) {
                             return k.mms.firstWithPage(mm, from, last);
@@ -31,9 +31,9 @@ final class MremapBugs {
                     "tiny-mremap",
                     "MapcountMatchesMappings",
                     "synthetic",
-                    seam(Mremap.class, k -> new Mremap(k) {
+                    replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected void moveEntry(int mm, int from, int to) {
+                        protected void moveOnePte(int mm, int from, int to) {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     })),
@@ -42,55 +42,66 @@ final class MremapBugs {
                     "tiny-mremap",
                     AGREEMENT,
                     "synthetic",
-                    seam(Mremap.class, k -> new Mremap(k) {
+                    replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected int firstInTheWay(int mm) {
-                            int first = super.firstInTheWay(mm);
+                        protected int firstPopulatedToClear(int mm) {
+                            int first = super.firstPopulatedToClear(mm);
                             int to = k.calls.to(mm);
                             boolean destination = first >= to && first < to + k.calls.size(mm);
                             return destination ? Ids.NO_VPN : first;
                         }
                     })),
-            bug("mremap-forgets-tail", "tiny-mremap", AGREEMENT, "synthetic", seam(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected int firstInTheWay(int mm) {
-                    int first = super.firstInTheWay(mm);
-                    int to = k.calls.to(mm);
-                    boolean destination = first >= to && first < to + k.calls.size(mm);
-                    return destination ? first : Ids.NO_VPN;
-                }
-            })),
+            bug(
+                    "mremap-forgets-tail",
+                    "tiny-mremap",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected int firstPopulatedToClear(int mm) {
+                            int first = super.firstPopulatedToClear(mm);
+                            int to = k.calls.to(mm);
+                            boolean destination = first >= to && first < to + k.calls.size(mm);
+                            return destination ? first : Ids.NO_VPN;
+                        }
+                    })),
             bug(
                     "mremap-failure-keeps-both-vmas",
                     "tiny-mremap",
                     AGREEMENT,
                     "synthetic",
-                    seam(Mremap.class, k -> new Mremap(k) {
+                    replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected void goBack(int mm) {
+                        protected void rollBack(int mm) {
                             k.calls.end(mm);
                         }
                     })),
-            bug("mremap-loses-dirty", "tiny-mremap", AGREEMENT, "synthetic", seam(Mremap.class, k -> new Mremap(k) {
-                @Override
-                protected void moveEntry(int mm, int from, int to) {
-                    super.moveEntry(mm, from, to);
-                    long pte = k.mms.pte(mm, to);
-                    if (PteCodec.isPresent(pte)) {
-                        boolean tagged = PteCodec.isTagged(pte);
-                        k.mms.setPte(mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, false));
-                    }
-                }
-            })),
+            bug(
+                    "mremap-loses-dirty",
+                    "tiny-mremap",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Mremap.class, k -> new Mremap(k) {
+                        @Override
+                        protected void moveOnePte(int mm, int from, int to) {
+                            super.moveOnePte(mm, from, to);
+                            long pte = k.mms.pte(mm, to);
+                            if (PteCodec.isPresent(pte)) {
+                                boolean tagged = PteCodec.isTagged(pte);
+                                k.mms.setPte(
+                                        mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, false));
+                            }
+                        }
+                    })),
             bug(
                     "mremap-loses-tagged-attribute",
                     "tiny-mremap",
                     AGREEMENT,
                     "synthetic",
-                    seam(Mremap.class, k -> new Mremap(k) {
+                    replacing(Mremap.class, k -> new Mremap(k) {
                         @Override
-                        protected void moveEntry(int mm, int from, int to) {
-                            super.moveEntry(mm, from, to);
+                        protected void moveOnePte(int mm, int from, int to) {
+                            super.moveOnePte(mm, from, to);
                             long pte = k.mms.pte(mm, to);
                             if (PteCodec.isPresent(pte)) {
                                 boolean dirty = PteCodec.isDirty(pte);

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.storage;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -20,19 +20,19 @@ final class ParkedTagsBugs {
                     "tiny-storage-migrate",
                     "TagsAreWrittenInStorage",
                     "discussion of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, WritesThrough::new)),
+                    replacing(TagStorage.class, WritesThrough::new)),
             storage(
                     "tagstorage-restore-writes-tags",
                     "tiny-storage-swap",
                     "TagsAreWrittenInStorage",
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, WritesThrough::new)),
+                    replacing(TagStorage.class, WritesThrough::new)),
             storage(
                     "tagstorage-flag-before-tags",
                     "tiny-storage-swap",
                     "NoLeakedTagStorage",
                     "review of RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void unpark(@PfnNo int pfn) {}
                     })),
@@ -41,7 +41,7 @@ final class ParkedTagsBugs {
                     "tiny-storage-swap",
                     "TagsAreWrittenInStorage",
                     "review of RFC v3 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void setReserved(@PfnNo int head, int pages) {
                             for (int i = head; i < head + pages; i++) {
@@ -55,7 +55,7 @@ final class ParkedTagsBugs {
                     "tiny-storage-swap",
                     "NoLostTags",
                     "derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void park(@PfnNo int pfn, byte[] packed) {}
                     })),
@@ -64,7 +64,7 @@ final class ParkedTagsBugs {
                     "tiny-storage-swap",
                     "NoSleepUnderSpinlock",
                     "review of RFC v3 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void park(@PfnNo int pfn, byte[] packed) {
                             mightSleep();
@@ -76,7 +76,7 @@ final class ParkedTagsBugs {
                     "tiny-storage-swap",
                     "NoLeakedTagStorage",
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void forget(@PfnNo int pfn) {}
                     })));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -24,7 +24,7 @@ final class PinBugs {
                     "tiny-pin",
                     "PinnedPageIsExclusive",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected boolean needsCopy(int pfn) {
                             return false;
@@ -35,7 +35,7 @@ final class PinBugs {
                     "tiny-fork",
                     "ExclusivePageHasOneOwner",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void clearExclusive(int pfn) {}
                     })),
@@ -44,7 +44,7 @@ final class PinBugs {
                     "tiny-fork",
                     "ExclusivePageHasOneOwner",
                     "synthetic",
-                    seam(Fork.class, k -> new Fork(k) {
+                    replacing(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void setParent(int mm, int va, long shared) {}
                     })),
@@ -53,7 +53,7 @@ final class PinBugs {
                     "tiny-unshare",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(ForkCopy.class, k -> new ForkCopy(k) {
+                    replacing(ForkCopy.class, k -> new ForkCopy(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     })),
@@ -62,7 +62,7 @@ final class PinBugs {
                     "tiny-pin",
                     "PinnedPageStays",
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected boolean tryShare(int pfn) {
                             k.frames.setAnonExclusive(pfn, false);
@@ -74,16 +74,16 @@ final class PinBugs {
                     "tiny-pin",
                     "SwapCountMatchesEntries",
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
-                        protected void giveBackPinned(int slot) {}
+                        protected void undoSwapDuplicateForPin(int slot) {}
                     })),
             bug(
                     "swap-in-claims-shared-page",
                     "tiny-fork",
                     "ExclusivePageHasOneOwner",
                     "synthetic",
-                    seam(SwapIn.class, k -> new SwapIn(k) {
+                    replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean exclusive(long entry, boolean bypass) {
                             return true;
@@ -94,7 +94,7 @@ final class PinBugs {
                     "tiny-migrate",
                     "WritableMeansExclusive",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean exclusive(long entry) {
                             return false;
@@ -105,7 +105,7 @@ final class PinBugs {
                     "tiny-remap",
                     "ExclusivePageHasOneOwner",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean exclusive(long entry) {
                             return true;
@@ -116,7 +116,7 @@ final class PinBugs {
                     "tiny-pin-migrate",
                     "PinnedPageStays",
                     "synthetic",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean tryShare(int pfn) {
                             k.frames.setAnonExclusive(pfn, false);
@@ -128,7 +128,7 @@ final class PinBugs {
                     "tiny-unshare",
                     AGREEMENT,
                     "synthetic, based on the refcount-only reuse check before Linux 5.19",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean exclusive(int pfn) {
                             return super.exclusive(pfn) && k.frames.pincount(pfn) == 0;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -19,7 +19,7 @@ final class PtraceBugs {
                     "tiny-ptrace",
                     "OnlyLazyFreeIsDiscardable",
                     "synthetic",
-                    seam(Ptrace.class, k -> new Ptrace(k) {
+                    replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     })),
@@ -28,9 +28,9 @@ final class PtraceBugs {
                     "tiny-ptrace",
                     AGREEMENT,
                     "synthetic",
-                    seam(Ptrace.class, k -> new Ptrace(k) {
+                    replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected boolean reaches(long pte) {
+                        protected boolean followsWrite(long pte) {
                             return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
                         }
                     })));

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -22,7 +22,7 @@ final class RestoreBugs {
                     "tiny-unuse",
                     "ProgramReadsItsTags",
                     "synthetic, from the review of " + Subjects.ADI_FIX,
-                    seam(Unuse.class, k -> new Unuse(k) {
+                    replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
                     })),
@@ -31,7 +31,7 @@ final class RestoreBugs {
                     "tiny-unuse-prot-none",
                     "NoLostTags",
                     "derived from unuse_pte; reproduces on Linux 6.1",
-                    seam(Unuse.class, k -> new Unuse(k) {
+                    replacing(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {
                             if (PteCodec.exposesTags(pte)) {
@@ -44,7 +44,7 @@ final class RestoreBugs {
                     "tiny-swap",
                     "ProgramReadsItsTags",
                     "synthetic, based on " + Subjects.RESTORE_FIX,
-                    seam(SwapIn.class, k -> new SwapIn(k) {
+                    replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
                     })),
@@ -53,7 +53,7 @@ final class RestoreBugs {
                     "tiny-sync",
                     "ProgramReadsItsTags",
                     "introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX,
-                    seam(SwapIn.class, k -> new SwapIn(k) {
+                    replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass) {
                             swapFree(slot);
@@ -75,7 +75,7 @@ final class RestoreBugs {
                     "tiny-sync",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(SwapIn.class, k -> new SwapIn(k) {
+                    replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {
                             if (!bypass) {
@@ -116,9 +116,9 @@ final class RestoreBugs {
                         }
 
                         @Override
-                        protected void firstTags(int pfn) {
+                        protected void initTags(int pfn) {
                             if (!env().tagsLocked(pfn)) {
-                                super.firstTags(pfn);
+                                super.initTags(pfn);
                             }
                         }
                     })),
@@ -127,9 +127,9 @@ final class RestoreBugs {
                     "tiny-unuse",
                     "SwapCountMatchesEntries",
                     "synthetic",
-                    seam(SwapIn.class, k -> new SwapIn(k) {
+                    replacing(SwapIn.class, k -> new SwapIn(k) {
                         @Override
-                        protected boolean entryUnchanged(int mm, int va, int slot) {
+                        protected boolean pteSame(int mm, int va, int slot) {
                             return true;
                         }
                     })),

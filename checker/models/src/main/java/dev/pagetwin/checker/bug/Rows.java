@@ -42,7 +42,7 @@ final class Rows {
     }
 
     /** The reference implementation with one component replaced. */
-    static <P extends Object> Reference seam(Class<P> part, Function<Core, ? extends P> buggy) {
+    static <P extends Object> Reference replacing(Class<P> part, Function<Core, ? extends P> buggy) {
         return Reference.MTE.with(part, buggy);
     }
 

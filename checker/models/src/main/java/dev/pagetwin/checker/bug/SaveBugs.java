@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -84,18 +84,23 @@ final class SaveBugs {
                             return super.store(slot, record) && !old;
                         }
                     })),
-            bug("save-skips-zeroes", "tiny-sync", "NoLostTags", "synthetic", seam(Reclaim.class, k -> new Reclaim(k) {
-                @Override
-                protected boolean prepareToSwap(int pfn, int slot) {
-                    return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
-                }
-            })),
+            bug(
+                    "save-skips-zeroes",
+                    "tiny-sync",
+                    "NoLostTags",
+                    "synthetic",
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected boolean prepareToSwap(int pfn, int slot) {
+                            return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
+                        }
+                    })),
             bug(
                     "failed-store-keeps-older-content",
                     "tiny-sync",
                     "NoLostData",
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void store(int slot, int data) {
                             if (k.swap.data(slot) == 0) {
@@ -108,7 +113,7 @@ final class SaveBugs {
                     "tiny-swap",
                     "NoLeakedTagStorage",
                     "synthetic",
-                    seam(FlushSlot.class, k -> new FlushSlot(k) {
+                    replacing(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
                         protected void free(int slot) {
                             k.swap.setFree(slot);
@@ -119,7 +124,7 @@ final class SaveBugs {
                     "tiny-sync",
                     "NoLeakedTagStorage",
                     "synthetic",
-                    seam(Release.class, k -> new Release(k) {
+                    replacing(Release.class, k -> new Release(k) {
                         @Override
                         protected void invalidate(int slot) {}
                     })),
@@ -128,11 +133,11 @@ final class SaveBugs {
                     "small-mix",
                     "NoLeakedTagStorage",
                     "synthetic",
-                    seam(Swapoff.class, k -> new Swapoff(k) {
+                    replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected void drain() {
                             for (int slot = 0; slot < k.geometry.slots(); slot++) {
-                                if (k.swap.returning(slot)) {
+                                if (k.swap.inSlotCache(slot)) {
                                     k.swap.setFree(slot);
                                 }
                             }

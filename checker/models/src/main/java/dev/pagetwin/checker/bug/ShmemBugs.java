@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -28,7 +28,7 @@ final class ShmemBugs {
                     "tiny-shmem-two",
                     "NoLostTags",
                     "prevented by commit 8a84802e2a2b",
-                    seam(Shmem.class, k -> new Shmem(k) {
+                    replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void restore(int off, int slot, int pfn) {}
                     })),
@@ -37,7 +37,7 @@ final class ShmemBugs {
                     "tiny-shmem-two",
                     "NoLostTags",
                     "synthetic, based on " + Subjects.RESTORE_FIX,
-                    seam(Shmem.class, k -> new Shmem(k) {
+                    replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void moveIn(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
@@ -51,7 +51,7 @@ final class ShmemBugs {
                     "tiny-shmem",
                     "NoLostTags",
                     "synthetic",
-                    seam(Shmem.class, k -> new Shmem(k) {
+                    replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void unuseEntry(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
@@ -64,7 +64,7 @@ final class ShmemBugs {
                     "tiny-shmem",
                     AGREEMENT,
                     "synthetic",
-                    seam(Shmem.class, k -> new Shmem(k) {
+                    replacing(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected boolean unchanged(int off, int slot, int pfn) {
                             return k.frames.slot(pfn) == slot;
@@ -75,7 +75,7 @@ final class ShmemBugs {
                     "tiny-shmem",
                     "SlotInUseIsReferenced",
                     "synthetic",
-                    seam(Punch.class, k -> new Punch(k) {
+                    replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void freeSwap(int off, int slot) {}
                     })),
@@ -84,7 +84,7 @@ final class ShmemBugs {
                     "tiny-shmem",
                     "SharedPteMapsFilePage",
                     "synthetic",
-                    seam(Punch.class, k -> new Punch(k) {
+                    replacing(Punch.class, k -> new Punch(k) {
                         @Override
                         protected void unmapMapping(int pfn) {}
                     })),
@@ -93,7 +93,7 @@ final class ShmemBugs {
                     "tiny-shmem-madvise-fork",
                     "WipeOnForkVmaIsPrivate",
                     "synthetic",
-                    seam(MadviseFork.class, k -> new MadviseFork(k) {
+                    replacing(MadviseFork.class, k -> new MadviseFork(k) {
                         @Override
                         protected boolean canWipe(int mm, int va) {
                             return true;
@@ -104,7 +104,7 @@ final class ShmemBugs {
                     "tiny-shmem",
                     "RefcountMatchesReferences",
                     "synthetic",
-                    seam(Pageout.class, k -> new Pageout(k) {
+                    replacing(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected void putPageCache(int pfn) {}
                     })),
@@ -113,25 +113,30 @@ final class ShmemBugs {
                     "tiny-shmem-mremap",
                     "ShmemSlotHasOneUser",
                     "synthetic",
-                    seam(Pageout.class, k -> new Pageout(k) {
+                    replacing(Pageout.class, k -> new Pageout(k) {
                         @Override
-                        protected @Nullable Rejection takesSlot(int slot) {
-                            Rejection no = super.takesSlot(slot);
+                        protected @Nullable Rejection canAllocSlot(int slot) {
+                            Rejection no = super.canAllocSlot(slot);
                             return no == Rejection.SLOT_IN_USE ? null : no;
                         }
                     })),
-            bug("shmem-fork-copies-ptes", "tiny-shmem-two", AGREEMENT, "synthetic", seam(Fork.class, k -> new Fork(k) {
-                @Override
-                protected boolean needsCopy(int mm, int va) {
-                    return true;
-                }
-            })),
+            bug(
+                    "shmem-fork-copies-ptes",
+                    "tiny-shmem-two",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected boolean needsCopy(int mm, int va) {
+                            return true;
+                        }
+                    })),
             bug(
                     "migrate-forgets-file",
                     "tiny-shmem-migrate",
                     "SharedPteMapsFilePage",
                     "synthetic, based on \"fix shmem xarray update during migration\"",
-                    seam(Migrate.class, k -> new Migrate(k) {
+                    replacing(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveInFile(int to, int from) {}
                     })),

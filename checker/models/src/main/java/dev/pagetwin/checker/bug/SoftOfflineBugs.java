@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -18,16 +18,16 @@ final class SoftOfflineBugs {
                     "tiny-offline",
                     AGREEMENT,
                     "synthetic",
-                    seam(SoftOffline.class, k -> new SoftOffline(k) {
+                    replacing(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
-                        protected void takeOut(int pfn) {}
+                        protected void takeOffBuddy(int pfn) {}
                     })),
             bug(
                     "offline-forgets-migration-entries",
                     "tiny-offline",
                     "MigrationEntryPageIsLocked",
                     "synthetic",
-                    seam(SoftOffline.class, k -> new SoftOffline(k) {
+                    replacing(SoftOffline.class, k -> new SoftOffline(k) {
                         @Override
                         protected boolean hasMigrationEntries(int pfn) {
                             return false;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.storage;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -33,7 +33,7 @@ final class StorageBugs {
                     "tiny-storage",
                     "TagBlockCountMatchesUsers",
                     "RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
                             return frames.tagged(head);
@@ -44,10 +44,10 @@ final class StorageBugs {
                     "tiny-storage",
                     "TagBlockHoldsTagsOrData",
                     "derived from RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public void reserveAtOnce(@PfnNo int head) {
-                            super.reserveAtOnce(head);
+                        public void tryReserve(@PfnNo int head) {
+                            super.tryReserve(head);
                             setReserved(head, frames.pages(head));
                         }
                     })),
@@ -56,10 +56,10 @@ final class StorageBugs {
                     "tiny-storage-protect",
                     AGREEMENT,
                     "derived from RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected void giveUp(@PfnNo int pfn, int why) {
-                            super.giveUp(pfn, why);
+                        protected void abort(@PfnNo int pfn, int why) {
+                            super.abort(pfn, why);
                             if (why == SIGNAL) {
                                 k.frames.setReserved(pfn, true);
                             }
@@ -70,18 +70,18 @@ final class StorageBugs {
                     "tiny-storage-protect",
                     AGREEMENT,
                     "synthetic",
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected void giveUp(@PfnNo int pfn, int why) {}
+                        protected void abort(@PfnNo int pfn, int why) {}
                     })),
             storage(
                     "tagstorage-retries-forever",
                     "tiny-storage-protect",
                     AGREEMENT,
                     "review of RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
-                        protected boolean triesAgain(int tries) {
+                        protected boolean shouldRetry(int tries) {
                             return true;
                         }
                     })),
@@ -90,7 +90,7 @@ final class StorageBugs {
                     "tiny-storage-pinned",
                     AGREEMENT,
                     "discussion of " + Subjects.TAG_STORAGE,
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean holds(@PfnNo int pfn) {
                             return false;
@@ -101,7 +101,7 @@ final class StorageBugs {
                     "tiny-storage-protect",
                     AGREEMENT,
                     "RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasRoom(@PfnNo int pfn) {
                             return super.hasRoom(pfn) || k.storage.isStorage(pfn);
@@ -112,7 +112,7 @@ final class StorageBugs {
                     "tiny-storage-protect",
                     AGREEMENT,
                     "synthetic",
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasRoom(@PfnNo int pfn) {
                             return true;
@@ -123,7 +123,7 @@ final class StorageBugs {
                     "tiny-storage-ptrace",
                     "AccessibleTagsHaveStorage",
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    seam(Mapping.class, k -> new Mapping(k) {
+                    replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             return pte;
@@ -134,7 +134,7 @@ final class StorageBugs {
                     "tiny-storage-ptrace",
                     "PteWithoutStorageIsProtNone",
                     "synthetic",
-                    seam(Mapping.class, k -> new Mapping(k) {
+                    replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             return PteCodec.waiting(PteCodec.present(
@@ -146,7 +146,7 @@ final class StorageBugs {
                     "medium-storage",
                     "PteWithoutStorageIsProtNone",
                     "synthetic",
-                    seam(Mprotect.class, k -> new Mprotect(k) {
+                    replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
                             return VmaFlags.changed(vma, prot, mte);
@@ -157,7 +157,7 @@ final class StorageBugs {
                     "tiny-storage",
                     "StorageIsNotTagged",
                     "synthetic",
-                    seam(PageAlloc.class, k -> new PageAlloc(k) {
+                    replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
                             super.prepNewPage(pfn, zero, zeroTags);
@@ -171,7 +171,7 @@ final class StorageBugs {
                     "tiny-storage-two",
                     "TagReservationsAreSerialised",
                     "synthetic",
-                    seam(Storage.class, k -> new Storage(k) {
+                    replacing(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean claimedByAnother() {
                             return false;
@@ -182,10 +182,10 @@ final class StorageBugs {
                     "tiny-storage-ptrace",
                     AGREEMENT,
                     "RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(Ptrace.class, k -> new Ptrace(k) {
+                    replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
-                        protected boolean reaches(long pte) {
-                            return PteCodec.isWaiting(pte) || super.reaches(pte);
+                        protected boolean followsWrite(long pte) {
+                            return PteCodec.isWaiting(pte) || super.followsWrite(pte);
                         }
                     })),
             storage(
@@ -193,7 +193,7 @@ final class StorageBugs {
                     "tiny-storage-ptrace",
                     AGREEMENT,
                     "RFC v2 of " + Subjects.TAG_STORAGE,
-                    seam(Ptrace.class, k -> new Ptrace(k) {
+                    replacing(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasRoom(long pte) {
                             return null;
@@ -204,9 +204,9 @@ final class StorageBugs {
                     "tiny-storage",
                     AGREEMENT,
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    seam(PageAlloc.class, k -> new PageAlloc(k) {
+                    replacing(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
-                        public boolean takesTagged(@PfnNo int frame) {
+                        public boolean allowsTaggedAlloc(@PfnNo int frame) {
                             return true;
                         }
                     })),
@@ -215,9 +215,9 @@ final class StorageBugs {
                     "tiny-storage-two",
                     AGREEMENT,
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
-                        public boolean withheld(@PfnNo int frame, boolean anyTaggedVma) {
+                        public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
                             return isStorage(frame) && users(around(frame)) > 0;
                         }
                     })),
@@ -226,7 +226,7 @@ final class StorageBugs {
                     "tiny-storage",
                     AGREEMENT,
                     "synthetic",
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean empty(@PfnNo int block) {
                             return true;
@@ -237,7 +237,7 @@ final class StorageBugs {
                     "tiny-storage-pinned",
                     AGREEMENT,
                     "synthetic",
-                    seam(Pin.class, k -> new Pin(k) {
+                    replacing(Pin.class, k -> new Pin(k) {
                         @Override
                         protected boolean refusesLongTerm(@PfnNo int pfn) {
                             return false;
@@ -248,7 +248,7 @@ final class StorageBugs {
                     "tiny-storage",
                     "CachesAreCleanAtChangeOfUse",
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     })),
@@ -257,7 +257,7 @@ final class StorageBugs {
                     "tiny-storage",
                     "CachesAreCleanAtChangeOfUse",
                     "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    seam(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     })),
@@ -266,7 +266,7 @@ final class StorageBugs {
                     "tiny-storage-contpte",
                     "ContpteBlockIsWhole",
                     "synthetic",
-                    seam(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    replacing(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public void set(int mm, @VpnNo int va, long pte) {
                             if (PteCodec.isWaiting(pte)) {

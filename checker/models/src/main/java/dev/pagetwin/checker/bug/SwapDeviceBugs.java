@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.Ids;
@@ -43,7 +43,7 @@ final class SwapDeviceBugs {
                     "tiny-devices",
                     "DisabledSwapDeviceIsEmpty",
                     "synthetic",
-                    seam(Swapoff.class, k -> new Swapoff(k) {
+                    replacing(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected boolean inUse(int device) {
                             return super.inUse(0);
@@ -54,13 +54,13 @@ final class SwapDeviceBugs {
                     "tiny-devices",
                     SeededBug.AGREEMENT,
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
-                        protected @Nullable Rejection takesSlots(int slot, int order) {
-                            boolean leaving = slot != Ids.NO_SLOT
+                        protected @Nullable Rejection canAllocSlots(int slot, int order) {
+                            boolean inSwapoff = slot != Ids.NO_SLOT
                                     && k.swap.any(SwapDeviceState.ON)
-                                    && k.swap.deviceStateOf(slot) == SwapDeviceState.LEAVING;
-                            return leaving ? k.guards.allocatesSlots(slot, order) : super.takesSlots(slot, order);
+                                    && k.swap.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF;
+                            return inSwapoff ? k.guards.allocatesSlots(slot, order) : super.canAllocSlots(slot, order);
                         }
                     })),
             bug(
@@ -68,10 +68,10 @@ final class SwapDeviceBugs {
                     "tiny-devices",
                     SeededBug.AGREEMENT,
                     "synthetic",
-                    seam(Reclaim.class, k -> new Reclaim(k) {
+                    replacing(Reclaim.class, k -> new Reclaim(k) {
                         @Override
-                        protected @Nullable Rejection takesSlots(int slot, int order) {
-                            Rejection no = super.takesSlots(slot, order);
+                        protected @Nullable Rejection canAllocSlots(int slot, int order) {
+                            Rejection no = super.canAllocSlots(slot, order);
                             return no == Rejection.HIGHER_PRIORITY_DEVICE_HAS_ROOM ? null : no;
                         }
                     })));

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
 import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -54,7 +54,7 @@ final class TagBugs {
                     "tiny-protect",
                     "ExposedTagsAreValid",
                     "synthetic, based on commit adfb6609c680",
-                    seam(Mapping.class, k -> new Mapping(k) {
+                    replacing(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte) {}
                     })),
@@ -74,7 +74,7 @@ final class TagBugs {
                     "tiny-fork",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(Cow.class, k -> new Cow(k) {
+                    replacing(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     })),
@@ -114,12 +114,17 @@ final class TagBugs {
                 @Override
                 public void freePagesPrepare(int pfn) {}
             })),
-            bug("mprotect-drops-mte", "small-mix", AGREEMENT, "synthetic", seam(Mprotect.class, k -> new Mprotect(k) {
-                @Override
-                protected byte changed(byte vma, Prot prot, boolean mte) {
-                    return VmaFlags.of(prot, mte);
-                }
-            })));
+            bug(
+                    "mprotect-drops-mte",
+                    "small-mix",
+                    AGREEMENT,
+                    "synthetic",
+                    replacing(Mprotect.class, k -> new Mprotect(k) {
+                        @Override
+                        protected byte changed(byte vma, Prot prot, boolean mte) {
+                            return VmaFlags.of(prot, mte);
+                        }
+                    })));
 
     /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
     private static final class Wipe extends MteSwapTags {

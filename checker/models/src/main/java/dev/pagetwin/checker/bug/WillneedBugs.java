@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.path.Willneed;
@@ -16,7 +16,7 @@ final class WillneedBugs {
             "tiny-willneed",
             "NoLostTags",
             "synthetic",
-            seam(Willneed.class, k -> new Willneed(k) {
+            replacing(Willneed.class, k -> new Willneed(k) {
                 @Override
                 protected void read(int slot, int pfn) {
                     super.read(slot, pfn);

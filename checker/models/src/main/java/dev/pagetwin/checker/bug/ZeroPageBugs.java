@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bug;
 
 import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.seam;
+import static dev.pagetwin.checker.bug.Rows.replacing;
 import static dev.pagetwin.checker.bug.Rows.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
@@ -24,7 +24,7 @@ final class ZeroPageBugs {
                     "tiny-zero",
                     AGREEMENT,
                     "synthetic, based on commit adfb6609c680",
-                    seam(Ldg.class, k -> new Ldg(k) {
+                    replacing(Ldg.class, k -> new Ldg(k) {
                         @Override
                         protected int zeroPageTag(int granule) {
                             return 1;
@@ -35,7 +35,7 @@ final class ZeroPageBugs {
                     "tiny-zero",
                     "ProgramReadsItsTags",
                     "synthetic",
-                    seam(ZeroPage.class, k -> new ZeroPage(k) {
+                    replacing(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected void allocZeroed(int pfn, boolean mte) {
                             super.allocZeroed(pfn, false);
@@ -49,7 +49,7 @@ final class ZeroPageBugs {
                     "tiny-zero",
                     AGREEMENT,
                     "synthetic",
-                    seam(Mprotect.class, k -> new Mprotect(k) {
+                    replacing(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected long changedZero(long pte, byte vma) {
                             return pte;
@@ -60,7 +60,7 @@ final class ZeroPageBugs {
                     "tiny-split-zero",
                     "ZeroPageReadsZero",
                     "fixed by commit 1ce6473d17e7",
-                    seam(ZeroPage.class, k -> new ZeroPage(k) {
+                    replacing(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected boolean isUnused(int pfn) {
                             return k.frames.data(pfn) == 0;

@@ -26,7 +26,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     public static final Design POSTED =
             new AdiDesign("adi", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
                 @Override
-                protected void giveBack(int slot) {}
+                protected void undoSwapDuplicate(int slot) {}
             }));
 
     /** With the fixes that the review calls for. */
@@ -42,11 +42,11 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
                 protected @Nullable Errno saveAndShare(
                         int mm, int va, long pte, int pfn, int slot, boolean tagallocFails) {
                     if (!tryShare(pfn)) {
-                        giveBackPinned(slot);
+                        undoSwapDuplicateForPin(slot);
                         return Errno.EBUSY;
                     }
                     if (!save(mm, va, pte, pfn, slot, tagallocFails)) {
-                        giveBack(slot);
+                        undoSwapDuplicate(slot);
                         return Errno.ENOMEM;
                     }
                     return null;
@@ -60,7 +60,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
 
     /** ADI indexes saved tags by virtual address. */
     @Override
-    public boolean keepsRecordsBySlot() {
+    public boolean savesTagsBySlot() {
         return false;
     }
 

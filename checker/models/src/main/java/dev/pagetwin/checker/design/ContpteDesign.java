@@ -53,7 +53,7 @@ public record ContpteDesign(String name, Paths paths) implements Design {
 
     /** The contiguous bits are extra state. */
     @Override
-    public boolean keepsRecordsBySlot() {
+    public boolean savesTagsBySlot() {
         return false;
     }
 

@@ -20,7 +20,7 @@ public final class Designs {
             TagStorageDesign.V3,
             Mte2020Design.POSTED,
             Mte2020Design.FLAG_LAST,
-            Mte2020Design.MENDED,
+            Mte2020Design.FIXED,
             Mte2020Design.IMPLICIT,
             Mte2020Design.CACHED,
             Mte2020Design.CACHED_ONLY,

@@ -27,7 +27,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
     public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
 
     /** As posted, but sets PG_mte_tagged last and restores tags only once. */
-    public static final Design MENDED = new Mte2020Design("mte-2020-mended", RestoredOnce::new, Paths.REFERENCE);
+    public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
 
     /** As in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
     public static final Design IMPLICIT =
@@ -46,7 +46,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
 
     /** A swap cache page may be tagged before it is mapped, which is extra state. */
     @Override
-    public boolean keepsRecordsBySlot() {
+    public boolean savesTagsBySlot() {
         return false;
     }
 

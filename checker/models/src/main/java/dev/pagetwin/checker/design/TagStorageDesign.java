@@ -48,7 +48,7 @@ public final class TagStorageDesign {
         }
 
         @Override
-        protected boolean triesAgain(int tries) {
+        protected boolean shouldRetry(int tries) {
             return true;
         }
 
@@ -58,8 +58,8 @@ public final class TagStorageDesign {
         }
 
         @Override
-        protected void giveUp(@PfnNo int pfn, int why) {
-            super.giveUp(pfn, why);
+        protected void abort(@PfnNo int pfn, int why) {
+            super.abort(pfn, why);
             if (why == SIGNAL) {
                 k.frames.setReserved(pfn, true);
             }

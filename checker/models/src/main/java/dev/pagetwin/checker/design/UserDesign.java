@@ -110,7 +110,7 @@ public final class UserDesign implements Design {
 
     /** The design's internal state is unknown. */
     @Override
-    public boolean keepsRecordsBySlot() {
+    public boolean savesTagsBySlot() {
         return false;
     }
 

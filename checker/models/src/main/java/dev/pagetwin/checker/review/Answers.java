@@ -63,9 +63,9 @@ public final class Answers {
                 answers.add(whole(all, concern.preset()));
                 continue;
             }
-            SeededBug asked = design.equals(review.posting()) ? hole : hole.of(design);
+            SeededBug asked = design.equals(review.series()) ? hole : hole.of(design);
             if (asked.compare() == Compare.STATE) {
-                Question question = question(asked.design(), asked.preset()).wanting(asked::shownBy);
+                Question question = question(asked.design(), asked.preset()).onlyMatching(asked::shownBy);
                 answers.add(answer(question, asked));
             } else {
                 answers.add(hunted(asked));
@@ -106,7 +106,7 @@ public final class Answers {
         Preset preset = preset(name);
         Preset fitting = preset.withBounds(
                 preset.bounds().withProfile(design.profile(preset.bounds().profile())));
-        return Question.all(fitting, design, design.keepsRecordsBySlot());
+        return Question.all(fitting, design, design.savesTagsBySlot());
     }
 
     private Answer answer(Question question, @Nullable SeededBug hole) {

@@ -15,14 +15,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A patch series, its reviewers' questions, and alternative designs.
  *
  * @param name the name on the command line
- * @param posting the design as posted
+ * @param series the design as posted
  * @param rest the design with its known bugs fixed; used for the remaining questions, since a search stops at a bug
  * @param proposals alternatives proposed in review, checked question by question
  * @param others designs expected to pass everything
  * @param concerns the questions
  */
 public record Review(
-        String name, Design posting, Design rest, List<Design> proposals, List<Design> others, List<Concern> concerns) {
+        String name, Design series, Design rest, List<Design> proposals, List<Design> others, List<Concern> concerns) {
     private static final Review ADI = new Review(
             "adi",
             AdiDesign.POSTED,
@@ -90,7 +90,7 @@ public record Review(
     private static final Review MTE_2020 = new Review(
             "mte-2020",
             Mte2020Design.POSTED,
-            Mte2020Design.MENDED,
+            Mte2020Design.FIXED,
             List.of(),
             List.of(Designs.reference()),
             List.of(
@@ -210,7 +210,7 @@ public record Review(
 
     /** This review without the designs expected to pass, which take most of the time. */
     public Review withoutOthers() {
-        return new Review(name, posting, rest, proposals, List.of(), concerns);
+        return new Review(name, series, rest, proposals, List.of(), concerns);
     }
 
     /** The distinct presets that the questions use, in question order. */

@@ -64,7 +64,7 @@ class ContpteReachTest {
     private List<String> after(String preset, int pages, Va to) {
         List<Op> ops = new ArrayList<>(List.of(new Mremap(A, V0, pages, pages, to)));
         for (int i = 0; i < pages; i++) {
-            ops.add(new Mremap.Entry(A, Alloc.OK));
+            ops.add(new Mremap.MovePte(A, Alloc.OK));
         }
         return folded(preset, 1, ops.toArray(Op[]::new));
     }
@@ -230,10 +230,10 @@ class ContpteReachTest {
         twin.report();
         assertThat(seen.blocks())
                 .containsKeys(
-                        BlockChange.BORN_FOLDED,
-                        BlockChange.MOVED_FOLDED,
-                        BlockChange.STAYED_FOLDED,
-                        BlockChange.MOVED_APART);
+                        BlockChange.INSTALLED_CONT,
+                        BlockChange.MOVED_CONT,
+                        BlockChange.STAYED_CONT,
+                        BlockChange.MOVED_UNFOLDED);
         assertThat(twin.result()).isEqualTo(new Result.Value(1));
     }
 }

@@ -60,7 +60,7 @@ class CoveragePointsTest {
                 .doesNotHaveDuplicates();
         assertThat(CoveragePoints.name(CoveragePoints.rejection(kind("store"), Rejection.PTE_LOCKED)))
                 .isEqualTo("store pte-locked");
-        assertThat(CoveragePoints.name(CoveragePoints.overlap(InFlight.ALL.size() - 1, kind("unuse"))))
+        assertThat(CoveragePoints.name(CoveragePoints.race(InFlight.ALL.size() - 1, kind("unuse"))))
                 .isEqualTo("unuse during swapoff");
         assertThat(CoveragePoints.name(CoveragePoints.pair(kind("zap"), kind("fault"))))
                 .isEqualTo("zap, then fault");
@@ -72,9 +72,9 @@ class CoveragePointsTest {
                 Ops.KINDS.stream().mapToInt(kind -> kind.rejections().size()).sum();
         assertThat(CoveragePoints.open(CoveragePoints.Group.REJECTIONS)).hasSize(rejections);
         assertThat(CoveragePoints.open(CoveragePoints.Group.PAIRS)).hasSize(Ops.KINDS.size() * Ops.KINDS.size());
-        assertThat(CoveragePoints.isOpen(CoveragePoints.overlap(InFlight.ALL.size() - 1, kind("swapoff"))))
+        assertThat(CoveragePoints.isOpen(CoveragePoints.race(InFlight.ALL.size() - 1, kind("swapoff"))))
                 .isFalse();
-        assertThat(CoveragePoints.isOpen(CoveragePoints.overlap(InFlight.ALL.size() - 1, kind("unuse"))))
+        assertThat(CoveragePoints.isOpen(CoveragePoints.race(InFlight.ALL.size() - 1, kind("unuse"))))
                 .isTrue();
         assertThat(CoveragePoints.isOpen(CoveragePoints.rejection(kind("exit"), Rejection.LAST_MM)))
                 .isTrue();

@@ -23,7 +23,7 @@ class HarmSearchTest {
                 .orElseThrow();
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         Counterexample found = Counterexamples.load(bug.file()).withEnd(null);
-        return HarmSearch.told(found, bug.design(), preset, Limit.ofSteps(steps));
+        return HarmSearch.withHarm(found, bug.design(), preset, Limit.ofSteps(steps));
     }
 
     @Test

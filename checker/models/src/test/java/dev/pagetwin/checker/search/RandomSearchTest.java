@@ -36,7 +36,7 @@ class RandomSearchTest {
         assertThat(all.operations())
                 .allSatisfy((name, counts) ->
                         assertThat(counts.taken() + counts.failed()).as(name).isPositive());
-        assertThat(all.premises())
+        assertThat(all.preconditions())
                 .allSatisfy((name, reached) -> assertThat(reached).as(name).isPositive());
     }
 
@@ -75,9 +75,9 @@ class RandomSearchTest {
             int steps = 0;
             for (int seed = 0; seed < 100; seed++) {
                 Machine m = boot;
-                Generator.Walk walk = generator.walk(seed);
-                for (int i = 0; i < walk.length(); i++) {
-                    Outcome outcome = walk.next(m).apply(m);
+                Generator.RandomRun randomRun = generator.randomRun(seed);
+                for (int i = 0; i < randomRun.length(); i++) {
+                    Outcome outcome = randomRun.next(m).apply(m);
                     rejected += outcome.result() instanceof Result.Rejected ? 1 : 0;
                     steps++;
                     m = outcome.machine();

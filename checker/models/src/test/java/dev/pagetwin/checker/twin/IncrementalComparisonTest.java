@@ -70,11 +70,11 @@ class IncrementalComparisonTest {
 
     private static int sameInBothModes(Preset preset, Generator generator, Design design, long seed) {
         Twin twin = new Twin(preset.bounds(), design, Compare.STATE, Observer.NONE);
-        Generator.Walk walk = generator.walk(seed);
+        Generator.RandomRun randomRun = generator.randomRun(seed);
         List<Op> ops = new ArrayList<>();
         Divergence found = null;
-        while (ops.size() < walk.length() && found == null) {
-            Op op = walk.next(twin.machine());
+        while (ops.size() < randomRun.length() && found == null) {
+            Op op = randomRun.next(twin.machine());
             ops.add(op);
             found = twin.step(op);
         }
@@ -93,11 +93,11 @@ class IncrementalComparisonTest {
         Generator generator = GENERATORS.computeIfAbsent(preset.name(), name -> new Generator(preset));
         for (int seed = 0; seed < 4; seed++) {
             Machine m = Machine.boot(preset.bounds());
-            Generator.Walk walk = generator.walk(seed);
-            for (int i = 0; i < walk.length(); i++) {
-                m = walk.next(m).apply(m).machine();
+            Generator.RandomRun randomRun = generator.randomRun(seed);
+            for (int i = 0; i < randomRun.length(); i++) {
+                m = randomRun.next(m).apply(m).machine();
                 counted.count(m);
-                assertThat(counted.ledger()).isEqualTo(Accounting.of(m));
+                assertThat(counted.accounting()).isEqualTo(Accounting.of(m));
             }
         }
     }
@@ -113,10 +113,10 @@ class IncrementalComparisonTest {
                     Kernel kernel = bug.design().boot(preset.bounds());
                     Abstraction abstraction = new Abstraction(kernel.view(), window);
                     ReferenceCounts counted = new ReferenceCounts(preset.bounds());
-                    Generator.Walk walk = generator.walk(bug.id().hashCode());
+                    Generator.RandomRun randomRun = generator.randomRun(bug.id().hashCode());
                     Deque<Machine> last = new ArrayDeque<>(List.of(Machine.boot(preset.bounds())));
-                    for (int i = 0; i < Math.min(walk.length(), STEPS / 4); i++) {
-                        Op op = walk.next(last.getLast());
+                    for (int i = 0; i < Math.min(randomRun.length(), STEPS / 4); i++) {
+                        Op op = randomRun.next(last.getLast());
                         try {
                             new Binding(op).ask(kernel, window);
                         } catch (RuntimeException e) {
@@ -125,9 +125,9 @@ class IncrementalComparisonTest {
                         last.add(op.apply(last.getLast()).machine());
                         for (Machine m : last) {
                             counted.count(m);
-                            if (abstraction.agreesPlainly(m, counted)) {
+                            if (abstraction.matchesExactly(m, counted)) {
                                 assertThat(abstraction.machine(m)).isEqualTo(m);
-                                assertThat(abstraction.ledger(m)).isEqualTo(Accounting.of(m));
+                                assertThat(abstraction.accounting(m)).isEqualTo(Accounting.of(m));
                             }
                         }
                         if (last.size() > 8) {
@@ -146,9 +146,10 @@ class IncrementalComparisonTest {
                         Window window = Window.whole(preset.bounds());
                         Design design = Designs.reference();
                         Twin twin = new Twin(window, window.enter(design), Compare.STATE, Observer.NONE, SELDOM);
-                        Generator.Walk walk = generator.walk(seed);
-                        for (int i = 0; i < walk.length(); i++) {
-                            assertThat(twin.step(walk.next(twin.machine()))).isNull();
+                        Generator.RandomRun randomRun = generator.randomRun(seed);
+                        for (int i = 0; i < randomRun.length(); i++) {
+                            assertThat(twin.step(randomRun.next(twin.machine())))
+                                    .isNull();
                         }
                         assertThat(twin.whole()).isNull();
                     }

@@ -95,13 +95,13 @@ class PartsTest {
     void noTwoPartsHaveOneName() {
         assertThat(OracleChecks.ALL.stream().map(OracleCheck::name)).doesNotHaveDuplicates();
         assertThat(OracleChecks.ALL).allMatch(part -> part.equals(OracleChecks.named(part.name())));
-        assertThat(OracleChecks.meant("comparisons")).hasSizeLessThan(OracleChecks.ALL.size());
-        List<String> all = new ArrayList<>(OracleChecks.meant("comparisons"));
-        all.addAll(OracleChecks.meant("properties"));
+        assertThat(OracleChecks.expandName("comparisons")).hasSizeLessThan(OracleChecks.ALL.size());
+        List<String> all = new ArrayList<>(OracleChecks.expandName("comparisons"));
+        all.addAll(OracleChecks.expandName("properties"));
         assertThat(all)
                 .containsExactlyElementsOf(
                         OracleChecks.ALL.stream().map(OracleCheck::name).toList());
-        assertThat(OracleChecks.meant("nothing of the kind")).isEmpty();
+        assertThat(OracleChecks.expandName("nothing of the kind")).isEmpty();
         assertThatIllegalArgumentException().isThrownBy(() -> Ablation.of(List.of("nothing of the kind")));
     }
 
@@ -109,7 +109,7 @@ class PartsTest {
     void whatAKernelDoesUnaskedIsFoundBeforeTheNextStep() {
         Divergence found = Objects.requireNonNull(restless(Ablation.NOTHING));
         assertThat(found.differences()).extracting(Difference::path).contains("between steps / page p0 / tags");
-        assertThat(OracleChecks.speaking(found)).contains("page-tags");
+        assertThat(OracleChecks.detecting(found)).contains("page-tags");
         Divergence after = Objects.requireNonNull(restless(Ablation.of(List.of("between-steps"))));
         assertThat(after.differences())
                 .extracting(Difference::path)
@@ -146,10 +146,10 @@ class PartsTest {
         Design design = Designs.ofClass(Thrower.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(Ablation.NOTHING, design));
         assertThat(found.failure()).isEqualTo(FailureClass.CRASH);
-        assertThat(OracleChecks.speaking(found)).containsExactly("crash");
+        assertThat(OracleChecks.detecting(found)).containsExactly("crash");
         Divergence rest = Objects.requireNonNull(run(Ablation.of(List.of("crash")), design));
         assertThat(rest.step()).isEqualTo(found.step());
-        assertThat(OracleChecks.speaking(rest)).contains("ptes", "mappings").doesNotContain("results");
+        assertThat(OracleChecks.detecting(rest)).contains("ptes", "mappings").doesNotContain("results");
     }
 
     /** A design with a bad array index. */
@@ -185,12 +185,12 @@ class PartsTest {
     @Test
     void whatIsOffIsPassedOverAndTheRestIsNot() {
         Divergence all = Objects.requireNonNull(restless(Ablation.NOTHING));
-        Set<String> speaking = OracleChecks.speaking(all);
+        Set<String> speaking = OracleChecks.detecting(all);
         assertThat(restless(Ablation.of(speaking))).isNull();
         for (String part : speaking) {
             List<String> rest =
                     speaking.stream().filter(name -> !name.equals(part)).toList();
-            assertThat(OracleChecks.speaking(Objects.requireNonNull(restless(Ablation.of(rest)))))
+            assertThat(OracleChecks.detecting(Objects.requireNonNull(restless(Ablation.of(rest)))))
                     .containsExactly(part);
         }
     }

@@ -70,9 +70,9 @@ class WindowTest {
     private static void agrees(Preset preset, Generator generator, int seed, Design design) {
         Window window = ROOM.window(preset.bounds(), seed);
         Twin twin = new Twin(window, design, Compare.STATE, Observer.NONE);
-        Generator.Walk walk = generator.walk(seed);
+        Generator.RandomRun randomRun = generator.randomRun(seed);
         for (int i = 0; i < 60; i++) {
-            assertThat(twin.step(walk.next(twin.machine()))).isNull();
+            assertThat(twin.step(randomRun.next(twin.machine()))).isNull();
         }
     }
 }

@@ -26,17 +26,17 @@ public final class Itf {
     private Itf() {}
 
     /** Renders the trace. */
-    public static JsonObject of(Counterexample cex, RecordedRun film) {
+    public static JsonObject of(Counterexample cex, RecordedRun recording) {
         JsonObject meta = new JsonObject();
         meta.addProperty("format", "ITF");
         meta.addProperty("format-description", FORMAT);
         meta.addProperty("source", cex.id() + ".cex");
-        meta.addProperty("status", film.divergence() == null ? "ok" : "violation");
+        meta.addProperty("status", recording.divergence() == null ? "ok" : "violation");
         meta.addProperty("description", cex.title());
         JsonObject json = new JsonObject();
         json.add("#meta", meta);
         json.add("vars", Json.strings(List.of("action", "spec", "impl")));
-        json.add("states", Json.array(film.frames(), frame -> state(frame, cex)));
+        json.add("states", Json.array(recording.frames(), frame -> state(frame, cex)));
         return json;
     }
 
@@ -75,7 +75,7 @@ public final class Itf {
         }
         JsonObject json = new JsonObject();
         json.add("machine", ValueReader.read(side.machine(), new Values()));
-        json.add("ledger", ValueReader.read(side.ledger(), new Values()));
+        json.add("accounting", ValueReader.read(side.accounting(), new Values()));
         return json;
     }
 

@@ -27,21 +27,21 @@ public final class CexPage {
     /** The number of final steps in the static HTML; the script renders earlier ones. */
     static final int WINDOW = 80;
 
-    private final CexReportData sheet;
+    private final CexReportData report;
     private final Counterexample cex;
     private final int last;
     private final int first;
 
-    private CexPage(CexReportData sheet) {
-        this.sheet = sheet;
-        this.cex = sheet.cex();
-        this.last = sheet.steps();
+    private CexPage(CexReportData report) {
+        this.report = report;
+        this.cex = report.cex();
+        this.last = report.steps();
         this.first = Math.max(1, last - WINDOW + 1);
     }
 
     /** Renders the HTML report. Deterministic. */
-    public static String of(CexReportData sheet) {
-        return Templates.page(CexPage.class, "cex", new CexPage(sheet).model(), "cex.js");
+    public static String of(CexReportData report) {
+        return Templates.page(CexPage.class, "cex", new CexPage(report).model(), "cex.js");
     }
 
     private Map<String, Object> model() {
@@ -53,35 +53,35 @@ public final class CexPage {
                 "differences",
                 cex.divergence().differences().stream().map(CexPage::difference).toList());
         model.put("why", cex.why().isEmpty() ? List.of() : List.of(cex.why()));
-        model.put("story", paragraphs());
+        model.put("description", paragraphs());
         model.put("again", again());
         model.put("about", about());
-        model.put("found", sheet.found().stream().map(OpText::of).toList());
-        model.put("removed", sheet.found().isEmpty() ? "" : removed());
+        model.put("found", report.found().stream().map(OpText::of).toList());
+        model.put("removed", report.found().isEmpty() ? "" : removed());
         model.put("minimal", cex.minimal().text());
         model.put("last", last);
         model.put("first", first);
         model.put("cut", first > 1);
         model.put("history", history());
-        model.put("guilty", String.join(", ", History.guilty(cex)));
+        model.put("involved", String.join(", ", History.involved(cex)));
         model.put("steps", steps());
         model.put("columns", columns());
         model.put("lanes", lanes());
         model.put("changed", parts(true));
         model.put("unchanged", parts(false));
-        model.put("whole", sheet.states().whole());
+        model.put("whole", report.states().whole());
         model.put("possible", possible());
-        model.put("counted", !sheet.possible().isEmpty());
-        model.put("most", EnabledOps.MOST);
+        model.put("counted", !report.possible().isEmpty());
+        model.put("most", EnabledOps.MAX);
         model.put("properties", properties());
-        model.put("silent", sheet.silent());
-        model.put("graph", StateGraph.of(cex, sheet.film()).svg());
-        model.put("data", Templates.data(CexReportJson.of(sheet)));
+        model.put("unexercised", report.unexercised());
+        model.put("graph", StateGraph.of(cex, report.recording()).svg());
+        model.put("data", Templates.data(CexReportJson.of(report)));
         return model;
     }
 
     private List<Map<String, Object>> history() {
-        return sheet.history().stream()
+        return report.history().stream()
                 .filter(sentence -> sentence.step() >= first)
                 .map(sentence -> Map.<String, Object>of("step", sentence.step(), "text", sentence.text()))
                 .toList();
@@ -96,8 +96,8 @@ public final class CexPage {
 
     /** A warning if the replay differs from the recorded failure; otherwise empty. */
     private String again() {
-        Divergence now = sheet.film().divergence();
-        if (CexReportJson.isAsSaid(cex, sheet.film())) {
+        Divergence now = report.recording().divergence();
+        if (CexReportJson.matchesRecording(cex, report.recording())) {
             return "";
         }
         return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary())
@@ -150,7 +150,7 @@ public final class CexPage {
 
     private List<Map<String, Object>> lanes() {
         List<Map<String, Object>> rows = new ArrayList<>();
-        for (Lane lane : sheet.lanes()) {
+        for (Lane lane : report.lanes()) {
             Map<Integer, Lane.Change> changes = new LinkedHashMap<>();
             lane.changes().forEach(change -> changes.put(change.step(), change));
             List<Map<String, Object>> cells = new ArrayList<>();
@@ -163,9 +163,9 @@ public final class CexPage {
                 }
                 gap(gap, cells);
                 gap = 0;
-                List<Map<String, Object>> traits =
-                        change.traits().stream().map(CexPage::trait).toList();
-                cells.add(Map.of("gap", false, "traits", traits));
+                List<Map<String, Object>> attributes =
+                        change.attributes().stream().map(CexPage::attribute).toList();
+                cells.add(Map.of("gap", false, "attributes", attributes));
             }
             gap(gap, cells);
             rows.add(Map.of("name", lane.name(), "kind", lane.kind().words(), "cells", cells));
@@ -179,21 +179,21 @@ public final class CexPage {
         }
     }
 
-    private static Map<String, Object> trait(Lane.Attribute trait) {
-        String impl = trait.impl();
+    private static Map<String, Object> attribute(Lane.Attribute attribute) {
+        String impl = attribute.impl();
         return impl == null
-                ? Map.of("split", false, "text", trait.spec())
-                : Map.of("split", true, "spec", trait.spec(), "impl", impl);
+                ? Map.of("split", false, "text", attribute.spec())
+                : Map.of("split", true, "spec", attribute.spec(), "impl", impl);
     }
 
     // ---- the last step's state
 
     /** The state fields that changed or differ at the last step, or all others. */
     private List<Map<String, Object>> parts(boolean changed) {
-        States.StepState now = sheet.states().moments().get(last);
-        States.StepState before = sheet.states().moments().get(Math.max(0, last - 1));
+        States.StepState now = report.states().stepStates().get(last);
+        States.StepState before = report.states().stepStates().get(Math.max(0, last - 1));
         List<Map<String, Object>> rows = new ArrayList<>();
-        for (String path : sheet.states().paths()) {
+        for (String path : report.states().paths()) {
             Map<String, String> other = now.impl();
             String spec = now.spec().get(path);
             String impl = other == null ? "cannot be read" : other.get(path);
@@ -222,7 +222,7 @@ public final class CexPage {
     // ---- enabled operations and property results
 
     private List<Map<String, Object>> possible() {
-        List<List<EnabledOps>> known = sheet.possible();
+        List<List<EnabledOps>> known = report.possible();
         List<Map<String, Object>> rows = new ArrayList<>();
         for (EnabledOps kind : known.isEmpty() ? List.<EnabledOps>of() : known.get(known.size() - 1)) {
             rows.add(Map.of(
@@ -244,7 +244,7 @@ public final class CexPage {
 
     private List<Map<String, Object>> properties() {
         List<Map<String, Object>> rows = new ArrayList<>();
-        for (Marks row : sheet.spoken()) {
+        for (Marks row : report.exercised()) {
             List<Map<String, Object>> marks = new ArrayList<>();
             for (Marks.Mark mark : row.marks().subList(first, last + 1)) {
                 marks.add(Map.of("sign", mark.shown, "class", mark.name().toLowerCase(Locale.ROOT)));
@@ -268,7 +268,7 @@ public final class CexPage {
     private List<String> paragraphs() {
         List<String> paragraphs = new ArrayList<>();
         StringBuilder open = new StringBuilder();
-        for (String line : cex.story()) {
+        for (String line : cex.description()) {
             if (line.isBlank()) {
                 paragraphs.add(open.toString());
                 open.setLength(0);
@@ -283,7 +283,7 @@ public final class CexPage {
     /** Lists how many operations of each kind shrinking removed. */
     private String removed() {
         Map<String, Integer> counts = new TreeMap<>();
-        sheet.found().forEach(op -> counts.merge(Ops.kindOf(op).name(), 1, Integer::sum));
+        report.found().forEach(op -> counts.merge(Ops.kindOf(op).name(), 1, Integer::sum));
         cex.ops().forEach(op -> counts.merge(Ops.kindOf(op).name(), -1, Integer::sum));
         return counts.entrySet().stream()
                 .filter(e -> e.getValue() > 0)

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * The data behind a counterexample's HTML report.
  *
  * @param cex the counterexample
- * @param film its recorded replay
+ * @param recording its recorded replay
  * @param found the operations before shrinking; empty if unknown
  * @param lanes the timeline of each object that changed
  * @param history the history of the objects involved in the divergence
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  */
 public record CexReportData(
         Counterexample cex,
-        RecordedRun film,
+        RecordedRun recording,
         List<Op> found,
         List<Lane> lanes,
         List<History.Sentence> history,
@@ -36,44 +36,44 @@ public record CexReportData(
     private static final int LAST = 60;
 
     /** Collects the report data of a replay. */
-    public static CexReportData of(Counterexample cex, RecordedRun film) {
-        return of(cex, film, List.of());
+    public static CexReportData of(Counterexample cex, RecordedRun recording) {
+        return of(cex, recording, List.of());
     }
 
     /** Collects the report data of a replay, including the operations before shrinking. */
-    public static CexReportData of(Counterexample cex, RecordedRun film, List<Op> found) {
-        List<Lane> lanes = Lanes.of(film);
+    public static CexReportData of(Counterexample cex, RecordedRun recording, List<Op> found) {
+        List<Lane> lanes = Lanes.of(recording);
         List<List<Op>> alphabet = EnabledOps.alphabet(cex);
-        int steps = film.frames().size() - 1;
+        int steps = recording.frames().size() - 1;
         int from = alphabet.isEmpty() ? steps + 1 : Math.max(1, steps - LAST + 1);
         List<List<EnabledOps>> possible = new ArrayList<>();
         for (int step = from; step <= steps; step++) {
-            possible.add(EnabledOps.in(film.frames().get(step - 1).spec().machine(), alphabet));
+            possible.add(EnabledOps.in(recording.frames().get(step - 1).spec().machine(), alphabet));
         }
         return new CexReportData(
                 cex,
-                film,
+                recording,
                 List.copyOf(found),
                 lanes,
                 History.of(cex, lanes),
-                Marks.of(film),
-                States.of(film),
+                Marks.of(recording),
+                States.of(recording),
                 from,
                 possible);
     }
 
     /** The properties whose precondition was met at least once. */
-    List<Marks> spoken() {
-        return marks.stream().filter(row -> !row.silent()).toList();
+    List<Marks> exercised() {
+        return marks.stream().filter(row -> !row.unexercised()).toList();
     }
 
     /** The names of the properties whose precondition was never met. */
-    String silent() {
-        return marks.stream().filter(Marks::silent).map(Marks::name).collect(Collectors.joining(", "));
+    String unexercised() {
+        return marks.stream().filter(Marks::unexercised).map(Marks::name).collect(Collectors.joining(", "));
     }
 
     /** How many steps were taken. */
     int steps() {
-        return film.frames().size() - 1;
+        return recording.frames().size() - 1;
     }
 }

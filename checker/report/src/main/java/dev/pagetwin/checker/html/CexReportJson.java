@@ -30,37 +30,37 @@ final class CexReportJson {
     private static final int GONE = -1;
     private static final int UNREADABLE = -2;
 
-    private final CexReportData sheet;
+    private final CexReportData report;
     private final Map<String, Integer> texts = new LinkedHashMap<>();
 
-    private CexReportJson(CexReportData sheet) {
-        this.sheet = sheet;
+    private CexReportJson(CexReportData report) {
+        this.report = report;
     }
 
-    static JsonObject of(CexReportData sheet) {
-        return new CexReportJson(sheet).json();
+    static JsonObject of(CexReportData report) {
+        return new CexReportJson(report).json();
     }
 
     private JsonObject json() {
         JsonObject json = new JsonObject();
         json.addProperty("version", VERSION);
-        JsonObject about = CexJson.of(sheet.cex());
+        JsonObject about = CexJson.of(report.cex());
         about.remove("steps");
         json.add("counterexample", about);
         json.add("steps", steps());
-        json.add("history", Json.array(sheet.history(), sentence -> numbers(sentence.step(), text(sentence.text()))));
+        json.add("history", Json.array(report.history(), sentence -> numbers(sentence.step(), text(sentence.text()))));
         json.add(
                 "lanes",
-                Json.array(sheet.lanes(), lane -> numbers(text(lane.kind().id()), text(lane.name()))));
+                Json.array(report.lanes(), lane -> numbers(text(lane.kind().id()), text(lane.name()))));
         json.add("changes", changes());
-        json.add("paths", Json.array(sheet.states().paths(), path -> new JsonPrimitive(text(path))));
+        json.add("paths", Json.array(report.states().paths(), path -> new JsonPrimitive(text(path))));
         json.add("states", states());
         json.add("words", words());
-        json.addProperty("possibleFrom", sheet.possibleFrom());
+        json.addProperty("possibleFrom", report.possibleFrom());
         json.add("kinds", kinds());
         json.add("possible", possible());
-        json.add("properties", Json.array(sheet.spoken(), CexReportJson::marks));
-        json.add("found", Json.array(sheet.found(), op -> new JsonPrimitive(OpText.of(op))));
+        json.add("properties", Json.array(report.exercised(), CexReportJson::marks));
+        json.add("found", Json.array(report.found(), op -> new JsonPrimitive(OpText.of(op))));
         json.add("texts", Json.strings(new ArrayList<String>(texts.keySet())));
         return json;
     }
@@ -78,7 +78,7 @@ final class CexReportJson {
     }
 
     private JsonArray steps() {
-        List<Counterexample.Step> taken = sheet.cex().steps().subList(0, sheet.steps());
+        List<Counterexample.Step> taken = report.cex().steps().subList(0, report.steps());
         return Json.array(taken, step -> {
             Op op = step.op();
             return numbers(
@@ -92,50 +92,50 @@ final class CexReportJson {
 
     private JsonArray changes() {
         List<JsonArray> bySteps = new ArrayList<>();
-        for (int step = 0; step <= sheet.steps(); step++) {
+        for (int step = 0; step <= report.steps(); step++) {
             bySteps.add(new JsonArray());
         }
-        for (int i = 0; i < sheet.lanes().size(); i++) {
-            for (Lane.Change change : sheet.lanes().get(i).changes()) {
+        for (int i = 0; i < report.lanes().size(); i++) {
+            for (Lane.Change change : report.lanes().get(i).changes()) {
                 JsonArray cell = numbers(i);
-                change.traits().forEach(trait -> cell.add(trait(trait)));
+                change.attributes().forEach(attribute -> cell.add(attribute(attribute)));
                 bySteps.get(change.step()).add(cell);
             }
         }
         return Json.array(bySteps, cells -> cells);
     }
 
-    private JsonElement trait(Lane.Attribute trait) {
-        String impl = trait.impl();
-        int spec = text(trait.spec());
+    private JsonElement attribute(Lane.Attribute attribute) {
+        String impl = attribute.impl();
+        int spec = text(attribute.spec());
         return impl == null ? new JsonPrimitive(spec) : numbers(spec, text(impl));
     }
 
     // ---- states
 
     private JsonArray states() {
-        List<String> paths = sheet.states().paths();
-        JsonArray moments = new JsonArray();
+        List<String> paths = report.states().paths();
+        JsonArray stepStates = new JsonArray();
         Map<Integer, List<Integer>> before = new LinkedHashMap<>();
-        for (States.StepState moment : sheet.states().moments()) {
+        for (States.StepState stepState : report.states().stepStates()) {
             JsonArray changed = new JsonArray();
             for (int i = 0; i < paths.size(); i++) {
-                List<Integer> now = sides(moment, paths.get(i));
+                List<Integer> now = sides(stepState, paths.get(i));
                 if (!now.equals(before.getOrDefault(i, List.of(GONE, GONE)))) {
                     changed.add(i);
                     now.forEach(changed::add);
                     before.put(i, now);
                 }
             }
-            moments.add(changed);
+            stepStates.add(changed);
         }
-        return moments;
+        return stepStates;
     }
 
-    private List<Integer> sides(States.StepState moment, String path) {
-        Map<String, String> impl = moment.impl();
+    private List<Integer> sides(States.StepState stepState, String path) {
+        Map<String, String> impl = stepState.impl();
         int other = impl == null ? UNREADABLE : place(impl.get(path));
-        return List.of(place(moment.spec().get(path)), other);
+        return List.of(place(stepState.spec().get(path)), other);
     }
 
     private int place(@Nullable String text) {
@@ -143,36 +143,36 @@ final class CexReportJson {
     }
 
     private JsonArray words() {
-        List<String> paths = sheet.states().paths();
-        JsonArray moments = new JsonArray();
+        List<String> paths = report.states().paths();
+        JsonArray stepStates = new JsonArray();
         Map<String, String> before = Map.of();
-        for (States.StepState moment : sheet.states().moments()) {
+        for (States.StepState stepState : report.states().stepStates()) {
             JsonArray changed = new JsonArray();
             for (int i = 0; i < paths.size(); i++) {
-                String word = moment.words().get(paths.get(i));
+                String word = stepState.words().get(paths.get(i));
                 if (!Objects.equals(word, before.get(paths.get(i)))) {
                     changed.add(i);
                     changed.add(place(word));
                 }
             }
-            moments.add(changed);
-            before = moment.words();
+            stepStates.add(changed);
+            before = stepState.words();
         }
-        return moments;
+        return stepStates;
     }
 
     // ---- enabled operations
 
     private JsonArray kinds() {
         List<EnabledOps> first =
-                sheet.possible().isEmpty() ? List.of() : sheet.possible().get(0);
+                report.possible().isEmpty() ? List.of() : report.possible().get(0);
         return Json.array(first, kind -> numbers(text(kind.name()), kind.all()));
     }
 
     private JsonArray possible() {
-        JsonArray moments = new JsonArray();
+        JsonArray stepStates = new JsonArray();
         List<EnabledOps> before = List.of();
-        for (List<EnabledOps> now : sheet.possible()) {
+        for (List<EnabledOps> now : report.possible()) {
             JsonArray changed = new JsonArray();
             for (int i = 0; i < now.size(); i++) {
                 EnabledOps kind = now.get(i);
@@ -180,10 +180,10 @@ final class CexReportJson {
                     changed.add(numbers(i, kind.possible(), text(kind.can()), text(kind.cannot())));
                 }
             }
-            moments.add(changed);
+            stepStates.add(changed);
             before = now;
         }
-        return moments;
+        return stepStates;
     }
 
     private static JsonObject marks(Marks row) {
@@ -196,8 +196,8 @@ final class CexReportJson {
     }
 
     /** Whether the replay failed at the recorded step, with the recorded failure class. */
-    static boolean isAsSaid(Counterexample cex, RecordedRun film) {
-        var found = film.divergence();
+    static boolean matchesRecording(Counterexample cex, RecordedRun recording) {
+        var found = recording.divergence();
         return found != null
                 && found.step() == cex.divergence().step()
                 && found.failure() == cex.divergence().failure();

@@ -27,20 +27,20 @@ import java.util.stream.Collectors;
  */
 record EnabledOps(String name, int all, int possible, List<String> examples, Map<String, Integer> stopped) {
     /** More combinations of arguments than this are not tried. */
-    static final int MOST = 20_000;
+    static final int MAX = 20_000;
 
     private static final int EXAMPLES = 3;
 
     /** The operations that the counterexample's preset allows, by kind; empty if there are too many. */
     static List<List<Op>> alphabet(Counterexample cex) {
         Preset preset = Presets.named(cex.preset());
-        if (preset != null && size(Ops.KINDS, cex.bounds()) <= MOST) {
+        if (preset != null && size(Ops.KINDS, cex.bounds()) <= MAX) {
             return preset.withBounds(cex.bounds()).alphabet();
         }
         List<OpKind> kinds = Ops.KINDS.stream()
                 .filter(kind -> preset == null || preset.paths().contains(kind.path()))
                 .toList();
-        return size(kinds, cex.bounds()) > MOST
+        return size(kinds, cex.bounds()) > MAX
                 ? List.of()
                 : kinds.stream().map(kind -> kind.all(cex.bounds())).toList();
     }

@@ -46,7 +46,7 @@ final class History {
     }
 
     /** The names of the objects involved in the divergence. */
-    static Set<String> guilty(Counterexample cex) {
+    static Set<String> involved(Counterexample cex) {
         Set<String> names = new LinkedHashSet<>();
         for (Difference difference : cex.divergence().differences()) {
             // A wrong counter implicates the object that it counts.
@@ -94,13 +94,13 @@ final class History {
 
     /** Describes, step by step, changes to the involved objects and to references to them. */
     static List<Sentence> of(Counterexample cex, List<Lane> lanes) {
-        Set<String> guilty = guilty(cex);
+        Set<String> involved = involved(cex);
         Map<Integer, List<String>> parts = new TreeMap<>();
         for (Lane lane : lanes) {
-            boolean own = guilty.contains(lane.name()) || isOf(lane.name(), guilty);
+            boolean own = involved.contains(lane.name()) || isOf(lane.name(), involved);
             boolean told = false;
             for (Lane.Change change : lane.changes()) {
-                boolean names = own || names(change.text(), guilty);
+                boolean names = own || names(change.text(), involved);
                 // Also report a reference that was just dropped.
                 if (names || told) {
                     parts.computeIfAbsent(change.step(), step -> new ArrayList<>())
@@ -118,34 +118,34 @@ final class History {
         return sentences;
     }
 
-    private static boolean isOf(String lane, Set<String> guilty) {
-        return guilty.stream().anyMatch(name -> lane.startsWith(name + " "));
+    private static boolean isOf(String lane, Set<String> involved) {
+        return involved.stream().anyMatch(name -> lane.startsWith(name + " "));
     }
 
-    private static boolean names(String text, Set<String> guilty) {
-        return Arrays.stream(text.split("[^A-Za-z0-9]+")).anyMatch(guilty::contains);
+    private static boolean names(String text, Set<String> involved) {
+        return Arrays.stream(text.split("[^A-Za-z0-9]+")).anyMatch(involved::contains);
     }
 
     private static String sentence(String name, Lane.Change change) {
-        return name + " " + change.traits().stream().map(History::said).collect(Collectors.joining(", "));
+        return name + " " + change.attributes().stream().map(History::describe).collect(Collectors.joining(", "));
     }
 
-    private static String said(Lane.Attribute trait) {
-        String impl = trait.impl();
+    private static String describe(Lane.Attribute attribute) {
+        String impl = attribute.impl();
         return impl == null
-                ? said(trait.spec())
-                : said(trait.spec()) + " in the specification but " + said(impl) + " in the implementation";
+                ? describe(attribute.spec())
+                : describe(attribute.spec()) + " in the specification but " + describe(impl) + " in the implementation";
     }
 
-    private static String said(String trait) {
+    private static String describe(String attribute) {
         String best = "";
         for (String prefix : VERBS.keySet()) {
-            if (trait.startsWith(prefix) && prefix.length() > best.length()) {
+            if (attribute.startsWith(prefix) && prefix.length() > best.length()) {
                 best = prefix;
             }
         }
         String verb = VERBS.get(best);
-        return verb == null ? "is " + trait : verb + trait.substring(best.length());
+        return verb == null ? "is " + attribute : verb + attribute.substring(best.length());
     }
 
     private static String end(Divergence divergence) {

@@ -10,7 +10,7 @@ import java.util.function.ToDoubleFunction;
 
 /** The HTML report sections of a resumable check, covering all its sessions. */
 final class LongRunSections {
-    private static final double NANOS_A_MINUTE = 60e9;
+    private static final double NANOS_PER_MINUTE = 60e9;
 
     private LongRunSections() {}
 
@@ -21,7 +21,7 @@ final class LongRunSections {
             LongRun.Point to = run.points().get(i);
             if (to.nanos() > from.nanos()) {
                 double seconds = (to.nanos() - from.nanos()) / 1e9;
-                speeds.add(new double[] {to.nanos() / NANOS_A_MINUTE, (to.steps() - from.steps()) / seconds});
+                speeds.add(new double[] {to.nanos() / NANOS_PER_MINUTE, (to.steps() - from.steps()) / seconds});
             }
         }
         return List.of(
@@ -47,7 +47,7 @@ final class LongRunSections {
 
     private static List<double[]> curve(LongRun run, ToDoubleFunction<LongRun.Point> value) {
         return run.points().stream()
-                .map(point -> new double[] {point.nanos() / NANOS_A_MINUTE, value.applyAsDouble(point)})
+                .map(point -> new double[] {point.nanos() / NANOS_PER_MINUTE, value.applyAsDouble(point)})
                 .toList();
     }
 

@@ -38,17 +38,17 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     }
 
     /** Every property, in catalogue order. */
-    static List<Marks> of(RecordedRun film) {
+    static List<Marks> of(RecordedRun recording) {
         List<Marks> all = new ArrayList<>();
         for (Invariant invariant : Invariants.ALL) {
-            List<Mark> marks = film.frames().stream()
+            List<Mark> marks = recording.frames().stream()
                     .map(frame -> mark(invariant, frame.impl()))
                     .toList();
             all.add(new Marks(invariant.name(), invariant.sentence(), false, marks));
         }
         for (int i = 0; i < Monitor.ALL.size(); i++) {
             Monitor monitor = Monitor.ALL.get(i);
-            all.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), film)));
+            all.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), recording)));
         }
         return all;
     }
@@ -57,21 +57,21 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
         if (side == null) {
             return Mark.UNKNOWN;
         }
-        Checks reach = new Checks();
-        invariant.judge(side.machine(), side.ledger(), reach);
-        return reach.reached() == 0 ? Mark.SILENT : reach.broken().isEmpty() ? Mark.HOLDS : Mark.BROKEN;
+        Checks checks = new Checks();
+        invariant.judge(side.machine(), side.accounting(), checks);
+        return checks.reached() == 0 ? Mark.SILENT : checks.broken().isEmpty() ? Mark.HOLDS : Mark.BROKEN;
     }
 
     /** A violation ends the run, so only the last step can have one. */
-    private static List<Mark> watched(int monitor, String name, RecordedRun film) {
+    private static List<Mark> watched(int monitor, String name, RecordedRun recording) {
         List<Mark> marks = new ArrayList<>();
         long before = 0;
-        for (RecordedRun.Frame frame : film.frames()) {
+        for (RecordedRun.Frame frame : recording.frames()) {
             long now = frame.monitored().get(monitor);
             marks.add(now == before ? Mark.SILENT : Mark.HOLDS);
             before = now;
         }
-        Divergence end = film.divergence();
+        Divergence end = recording.divergence();
         if (end != null && end.broken().contains(name)) {
             marks.set(marks.size() - 1, Mark.BROKEN);
         }
@@ -79,7 +79,7 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
     }
 
     /** Whether the precondition was never met. */
-    boolean silent() {
+    boolean unexercised() {
         return marks.stream().allMatch(mark -> mark == Mark.SILENT);
     }
 

@@ -46,9 +46,9 @@ public record RunPage(
         model.put("command", command);
         model.put("verdict", verdict);
         boolean good = word().equals("PASS");
-        boolean unsure = word().equals("INCONCLUSIVE");
-        model.put("sign", good ? "✓" : unsure ? "?" : "✗");
-        model.put("style-of-verdict", good ? "good" : unsure ? "unsure" : "bad");
+        boolean inconclusive = word().equals("INCONCLUSIVE");
+        model.put("sign", good ? "✓" : inconclusive ? "?" : "✗");
+        model.put("style-of-verdict", good ? "good" : inconclusive ? "unsure" : "bad");
         model.put("notes", notes);
         model.put("found", found.stream().map(RunPage::row).toList());
         List<Map<String, Object>> parts = new ArrayList<>();

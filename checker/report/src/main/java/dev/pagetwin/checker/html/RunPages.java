@@ -33,7 +33,7 @@ public final class RunPages {
     public static RunPage of(HuntReport report, List<Found> found, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengths(report));
-        sections.add(effort(report));
+        sections.add(stepsToDetect(report));
         speed(sections, throughput, "steps per second");
         return new RunPage("hunt", report.sentence(), List.of("seed " + report.seed()), found, sections, report.json());
     }
@@ -68,7 +68,7 @@ public final class RunPages {
                 rows);
     }
 
-    private static Section effort(HuntReport report) {
+    private static Section stepsToDetect(HuntReport report) {
         Map<String, Long> steps = new LinkedHashMap<>();
         report.rows()
                 .forEach(row -> steps.put(row.caught().bug().id(), row.caught().steps()));
@@ -85,9 +85,9 @@ public final class RunPages {
     /** The HTML report of {@code check}. */
     public static RunPage of(CheckReport report, List<Found> found, Throughput throughput, @Nullable LongRun longRun) {
         List<Section> sections = new ArrayList<>();
-        sections.add(properties(report.coverage().premises()));
+        sections.add(properties(report.coverage().preconditions()));
         sections.add(operations(report.coverage()));
-        sections.add(overlaps(report.coverage().overlaps()));
+        sections.add(races(report.coverage().races()));
         sections.add(caught(report));
         sections.add(presets(report));
         speed(sections, throughput, "steps per second");
@@ -100,13 +100,13 @@ public final class RunPages {
         return new RunPage("check", report.sentence(), notes, found, sections, CheckJson.of(report));
     }
 
-    private static Section properties(Map<String, Long> premises) {
+    private static Section properties(Map<String, Long> preconditions) {
         return new Section(
                 "Properties reached",
                 "How often the precondition of each was met (log scale).",
-                Plots.bars("How often the precondition of each property was met", premises),
+                Plots.bars("How often the precondition of each property was met", preconditions),
                 List.of("property", ">precondition met"),
-                numbers(premises));
+                numbers(preconditions));
     }
 
     private static List<List<String>> numbers(Map<String, Long> values) {
@@ -135,19 +135,19 @@ public final class RunPages {
                 rows);
     }
 
-    private static Section overlaps(RaceCoverage overlaps) {
+    private static Section races(RaceCoverage races) {
         List<String> rows = InFlight.ALL.stream().map(InFlight::name).toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         List<List<String>> missed = new ArrayList<>();
         for (int i = 0; i < rows.size(); i++) {
             List<Plots.Cell> row = new ArrayList<>();
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                RaceCoverage.Race overlap = new RaceCoverage.Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
-                long n = overlaps.taken(i, j);
-                String why = ImpossibleRaces.why(overlap);
+                RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
+                long n = races.taken(i, j);
+                String why = ImpossibleRaces.why(race);
                 String style = n > 0 ? "hit" : why == null ? "miss" : "never";
                 String said = n > 0 ? Plots.grouped(n) + " times" : why == null ? "not reached" : "impossible: " + why;
-                row.add(new Plots.Cell(style, n > 0 ? "" : why == null ? "!" : "-", overlap + ": " + said));
+                row.add(new Plots.Cell(style, n > 0 ? "" : why == null ? "!" : "-", race + ": " + said));
                 if (n == 0 && why == null) {
                     missed.add(List.of(rows.get(i), Ops.KINDS.get(j).name()));
                 }
@@ -205,7 +205,7 @@ public final class RunPages {
         List<Section> sections = new ArrayList<>();
         sections.add(explored(report));
         sections.add(levels(report));
-        sections.add(premises(report));
+        sections.add(preconditions(report));
         sections.add(taken(report));
         speed(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
@@ -252,12 +252,12 @@ public final class RunPages {
                 List.of());
     }
 
-    private static Section premises(ExploreReport report) {
+    private static Section preconditions(ExploreReport report) {
         Map<String, Long> met = new LinkedHashMap<>();
         for (ExplorationResult row : report.rows()) {
-            row.census().forEach((name, n) -> {
-                if (name.startsWith("premise ")) {
-                    met.merge(name.substring("premise ".length()), n, Long::sum);
+            row.coverageCounts().forEach((name, n) -> {
+                if (name.startsWith("precondition ")) {
+                    met.merge(name.substring("precondition ".length()), n, Long::sum);
                 }
             });
         }

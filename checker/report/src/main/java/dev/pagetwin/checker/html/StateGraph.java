@@ -48,20 +48,20 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
     /** Builds the graph, step by step. */
     private static final class Builder {
         private final Counterexample cex;
-        private final RecordedRun film;
+        private final RecordedRun recording;
         private final List<List<Op>> alphabet;
         private final Map<Machine, String> names = new LinkedHashMap<>();
         private final List<Node> nodes = new ArrayList<>();
         private final List<Edge> edges = new ArrayList<>();
 
-        Builder(Counterexample cex, RecordedRun film) {
+        Builder(Counterexample cex, RecordedRun recording) {
             this.cex = cex;
-            this.film = film;
+            this.recording = recording;
             this.alphabet = EnabledOps.alphabet(cex);
         }
 
         StateGraph graph() {
-            int last = film.frames().size() - 1;
+            int last = recording.frames().size() - 1;
             int first = Math.max(0, last - STEPS);
             for (int step = first; step <= last; step++) {
                 names.putIfAbsent(machine(step), "s" + step);
@@ -84,7 +84,7 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         }
 
         private Machine machine(int step) {
-            return film.frames().get(step).spec().machine();
+            return recording.frames().get(step).spec().machine();
         }
 
         private String name(int step) {
@@ -96,8 +96,8 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
         }
 
         private void impl(int last, int column) {
-            RecordedRun.Side impl = film.frames().get(last).impl();
-            if (film.divergence() == null || last == 0) {
+            RecordedRun.Side impl = recording.frames().get(last).impl();
+            if (recording.divergence() == null || last == 0) {
                 return;
             }
             List<String> lines = impl == null
@@ -170,8 +170,8 @@ public record StateGraph(List<Node> nodes, List<Edge> edges) {
     }
 
     /** The graph of a run. */
-    public static StateGraph of(Counterexample cex, RecordedRun film) {
-        return new Builder(cex, film).graph();
+    public static StateGraph of(Counterexample cex, RecordedRun recording) {
+        return new Builder(cex, recording).graph();
     }
 
     // ---- DOT

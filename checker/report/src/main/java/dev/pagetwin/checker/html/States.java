@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param paths all field paths, in order; for a large model, only those that change or differ
  * @param whole whether no path was omitted
- * @param moments the states at boot, then after each step
+ * @param stepStates the states at boot, then after each step
  */
-record States(List<String> paths, boolean whole, List<StepState> moments) {
+record States(List<String> paths, boolean whole, List<StepState> stepStates) {
     /** Above this many fields, constant ones are omitted. */
     private static final int MANY = 600;
 
@@ -33,29 +33,30 @@ record States(List<String> paths, boolean whole, List<StepState> moments) {
      */
     record StepState(Map<String, String> spec, @Nullable Map<String, String> impl, Map<String, String> words) {}
 
-    static States of(RecordedRun film) {
-        List<StepState> moments = new ArrayList<>();
+    static States of(RecordedRun recording) {
+        List<StepState> stepStates = new ArrayList<>();
         Set<String> paths = new LinkedHashSet<>();
-        for (RecordedRun.Frame frame : film.frames()) {
+        for (RecordedRun.Frame frame : recording.frames()) {
             RecordedRun.Side other = frame.impl();
-            StepState moment = new StepState(parts(frame.spec()), other == null ? null : parts(other), words(frame));
-            moments.add(moment);
-            paths.addAll(moment.spec().keySet());
-            if (moment.impl() != null) {
-                paths.addAll(moment.impl().keySet());
+            StepState stepState = new StepState(parts(frame.spec()), other == null ? null : parts(other), words(frame));
+            stepStates.add(stepState);
+            paths.addAll(stepState.spec().keySet());
+            if (stepState.impl() != null) {
+                paths.addAll(stepState.impl().keySet());
             }
         }
         boolean whole = paths.size() <= MANY;
-        List<String> shown =
-                paths.stream().filter(path -> whole || isLively(path, moments)).toList();
-        return new States(shown, whole, moments);
+        List<String> shown = paths.stream()
+                .filter(path -> whole || changesOften(path, stepStates))
+                .toList();
+        return new States(shown, whole, stepStates);
     }
 
-    private static boolean isLively(String path, List<StepState> moments) {
-        String boot = moments.get(0).spec().get(path);
-        return moments.stream().anyMatch(moment -> {
-            Map<String, String> impl = moment.impl();
-            return !Objects.equals(boot, moment.spec().get(path))
+    private static boolean changesOften(String path, List<StepState> stepStates) {
+        String boot = stepStates.get(0).spec().get(path);
+        return stepStates.stream().anyMatch(stepState -> {
+            Map<String, String> impl = stepState.impl();
+            return !Objects.equals(boot, stepState.spec().get(path))
                     || (impl != null && !Objects.equals(boot, impl.get(path)));
         });
     }
@@ -64,7 +65,7 @@ record States(List<String> paths, boolean whole, List<StepState> moments) {
         Map<String, String> parts = ValueReader.parts(side.machine());
         // The bounds are constant and shown separately.
         parts.remove("bounds");
-        parts.putAll(ValueReader.parts(side.ledger()));
+        parts.putAll(ValueReader.parts(side.accounting()));
         return parts;
     }
 
@@ -72,7 +73,7 @@ record States(List<String> paths, boolean whole, List<StepState> moments) {
         Map<String, String> words = new LinkedHashMap<>();
         for (MmId mm : frame.spec().machine().bounds().mmIds()) {
             for (Va va : frame.spec().machine().bounds().vaIds()) {
-                Long word = frame.beneath().words().get(mm + " " + va);
+                Long word = frame.implOnly().words().get(mm + " " + va);
                 if (word != null) {
                     words.put("mm " + mm + " / pte " + va, String.format("0x%016x", word));
                 }

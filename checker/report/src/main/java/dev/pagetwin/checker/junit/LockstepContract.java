@@ -49,7 +49,7 @@ import org.opentest4j.TestAbortedException;
  * prints the shortest run found and writes its counterexample file and HTML report to {@link #reports}.
  */
 public abstract class LockstepContract {
-    private static final long STEPS_A_TRY = 2_000;
+    private static final long STEPS_PER_TRY = 2_000;
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 
     /** The design, a class with a public constructor without arguments. */
@@ -79,9 +79,9 @@ public abstract class LockstepContract {
         Design made = made();
         Preset preset = fitting(name, made);
         RandomSearch search = new RandomSearch(preset, made, Compare.STATE);
-        RandomSearch.Found found = search.run(seed, Limit.ofSteps(STEPS_A_TRY), Progress.NONE);
+        RandomSearch.Found found = search.run(seed, Limit.ofSteps(STEPS_PER_TRY), Progress.NONE);
         if (found != null) {
-            throw told(
+            throw assertionError(
                     new Hunt(seed).design(made, preset, found, search.coverage().steps()), made);
         }
     }
@@ -97,7 +97,7 @@ public abstract class LockstepContract {
         ExplorationResult all = Exploration.of(Question.all(preset, made, false), Options.defaults());
         List<Op> failing = all.failing();
         if (failing != null) {
-            throw told(Hunt.shortest(made, null, preset, failing), made);
+            throw assertionError(Hunt.shortest(made, null, preset, failing), made);
         }
         if (!all.isExhausted()) {
             throw new AssertionError(
@@ -161,17 +161,17 @@ public abstract class LockstepContract {
     }
 
     /** Writes the counterexample file and HTML report, and returns an error that describes the failure. */
-    private AssertionError told(Counterexample cex, Design made) {
-        RecordedRun film = RecordedRun.of(cex, made);
+    private AssertionError assertionError(Counterexample cex, Design made) {
+        RecordedRun recording = RecordedRun.of(cex, made);
         Path file = reports().resolve(cex.id() + Counterexamples.ENDING);
         Path page = reports().resolve(cex.id() + ".html");
         try {
             Counterexamples.save(file, cex);
-            AtomicFile.write(page, CexPage.of(CexReportData.of(cex, film)).getBytes(StandardCharsets.UTF_8));
+            AtomicFile.write(page, CexPage.of(CexReportData.of(cex, recording)).getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             return new AssertionError("cannot write to " + reports() + ": " + e.getMessage(), e);
         }
-        String text = String.join(System.lineSeparator(), CexText.lines(cex, film, Colours.PLAIN));
+        String text = String.join(System.lineSeparator(), CexText.lines(cex, recording, Colours.PLAIN));
         String places = "written to " + file + " and " + page;
         AssertionError error = new AssertionError(made.name() + " "
                 + cex.divergence().summary() + "; " + places + System.lineSeparator() + System.lineSeparator() + text);

@@ -53,7 +53,7 @@ final class Cells {
             }
         }
         m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
-        m.slots().forEach((id, slot) -> out.put(id.symbol(), ValueText.text(slot.state()), due(slot)));
+        m.slots().forEach((id, slot) -> out.put(id.symbol(), ValueText.text(slot.state()), expected(slot)));
         for (var offset : m.bounds().offsetIds()) {
             out.put(offset.symbol(), entry(m.file().entries().get(offset)));
         }
@@ -61,21 +61,21 @@ final class Cells {
             String number = m.bounds().devices() == 1 ? "" : " " + id;
             out.put("swap device" + number, ValueText.text(device));
         });
-        out.put("leaked tag storage", ValueText.text(side.ledger().orphans()));
+        out.put("leaked tag storage", ValueText.text(side.accounting().leakedTags()));
         return out.cells;
     }
 
     /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
     static Map<String, List<String>> counters(RecordedRun.Side side) {
         Cells out = new Cells();
-        side.ledger().references().forEach((pfn, n) -> out.put(pfn + " refcount", n.toString()));
-        side.ledger().mappings().forEach((pfn, n) -> out.put(pfn + " mapcount", n.toString()));
-        side.ledger().users().forEach((slot, n) -> out.put(slot + " swap count", n.toString()));
+        side.accounting().references().forEach((pfn, n) -> out.put(pfn + " refcount", n.toString()));
+        side.accounting().mappings().forEach((pfn, n) -> out.put(pfn + " mapcount", n.toString()));
+        side.accounting().users().forEach((slot, n) -> out.put(slot + " swap count", n.toString()));
         return out.cells;
     }
 
-    private void put(String lane, String... traits) {
-        cells.put(lane, List.of(traits));
+    private void put(String lane, String... attributes) {
+        cells.put(lane, List.of(attributes));
     }
 
     private static String vma(@Nullable Vma vma) {
@@ -160,10 +160,10 @@ final class Cells {
         return to == null ? "no destination" : (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 
-    private static String due(Slot slot) {
-        Page due = slot.due();
-        boolean nothing = due.data() == 0 && due.tagState() == TagState.UNTAGGED;
-        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(due.data()) + ", " + tags(due);
+    private static String expected(Slot slot) {
+        Page expected = slot.expected();
+        boolean nothing = expected.data() == 0 && expected.tagState() == TagState.UNTAGGED;
+        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(expected.data()) + ", " + tags(expected);
     }
 
     private static String tags(Page page) {

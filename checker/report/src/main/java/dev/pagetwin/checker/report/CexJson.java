@@ -22,7 +22,7 @@ public final class CexJson {
         json.addProperty("verdict", cex.divergence().failure().verdict());
         json.addProperty("minimal", cex.minimal().text());
         json.addProperty("source", cex.source());
-        json.add("story", Json.strings(cex.story()));
+        json.add("description", Json.strings(cex.description()));
         json.add("steps", Json.array(cex.steps(), CexJson::step));
         json.add("divergence", Json.divergence(cex.divergence()));
         json.add("harm", cex.end() == null ? JsonNull.INSTANCE : harm(cex, cex.end()));

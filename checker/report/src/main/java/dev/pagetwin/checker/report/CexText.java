@@ -33,25 +33,25 @@ public final class CexText {
     /**
      * Formats the description, configuration, steps, state changes and failure.
      *
-     * @param film the recorded replay
+     * @param recording the recorded replay
      */
-    public static List<String> lines(Counterexample cex, RecordedRun film, Colours paint) {
+    public static List<String> lines(Counterexample cex, RecordedRun recording, Colours paint) {
         CexText text = new CexText(cex, paint);
-        text.story();
+        text.description();
         text.header();
         text.heading("Steps");
         text.steps(cex.steps(), 0);
         text.legend();
         text.heading("State changes by step");
-        text.lines.addAll(Lanes.lines(film));
-        text.disagreement(film.divergence());
+        text.lines.addAll(Lanes.lines(recording));
+        text.disagreement(recording.divergence());
         return text.lines;
     }
 
-    private void story() {
+    private void description() {
         Wrap.words("", cex.title()).forEach(line -> lines.add(paint.strong(line)));
         lines.add("");
-        cex.story().forEach(line -> lines.addAll(Wrap.words("  ", line)));
+        cex.description().forEach(line -> lines.addAll(Wrap.words("  ", line)));
         lines.add("");
     }
 

@@ -31,7 +31,7 @@ public final class CheckJson {
         json.add("operations", Json.array(Ops.KINDS, kind -> operation(kind, report.counts(kind.name()))));
         json.add("properties", Json.array(CheckReport.properties().toList(), name -> property(report, name)));
         json.add("blocks", blocks(report.coverage().blocks()));
-        json.add("overlaps", overlaps(report.coverage().overlaps()));
+        json.add("races", races(report.coverage().races()));
         json.add("counterexamples", replayed(report.replayed()));
         json.add("neverReached", Json.strings(report.neverReached()));
         json.add("switchedOff", Json.strings(report.off()));
@@ -63,7 +63,7 @@ public final class CheckJson {
     private static JsonObject property(CheckReport report, String name) {
         JsonObject json = new JsonObject();
         json.addProperty("name", name);
-        json.addProperty("premiseMet", report.premises(name));
+        json.addProperty("preconditionMet", report.preconditions(name));
         return json;
     }
 
@@ -73,12 +73,12 @@ public final class CheckJson {
         return json;
     }
 
-    private static JsonObject overlaps(RaceCoverage overlaps) {
+    private static JsonObject races(RaceCoverage races) {
         JsonObject json = new JsonObject();
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             JsonObject row = new JsonObject();
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                row.addProperty(Ops.KINDS.get(j).name(), overlaps.taken(i, j));
+                row.addProperty(Ops.KINDS.get(j).name(), races.taken(i, j));
             }
             json.add(InFlight.ALL.get(i).name(), row);
         }

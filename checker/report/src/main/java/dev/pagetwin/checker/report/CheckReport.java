@@ -166,8 +166,8 @@ public record CheckReport(
     }
 
     private static Stream<String> neverMet(Coverage coverage) {
-        Map<String, Long> premises = coverage.premises();
-        return properties().filter(name -> premises.getOrDefault(name, 0L) == 0);
+        Map<String, Long> preconditions = coverage.preconditions();
+        return properties().filter(name -> preconditions.getOrDefault(name, 0L) == 0);
     }
 
     /** The operations that the presets enable. */
@@ -195,9 +195,9 @@ public record CheckReport(
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
 
-    long premises(String property) {
-        Map<String, Long> premises = coverage.premises();
-        return premises.getOrDefault(property, 0L);
+    long preconditions(String property) {
+        Map<String, Long> preconditions = coverage.preconditions();
+        return preconditions.getOrDefault(property, 0L);
     }
 
     /** One result per preset that did not fail, and one for coverage. */

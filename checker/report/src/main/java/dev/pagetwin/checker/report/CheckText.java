@@ -33,20 +33,20 @@ public final class CheckText {
         return text.lines;
     }
 
-    /** The coverage tables; {@code overlaps} adds the table of races. */
-    public static List<String> tables(CheckReport report, boolean overlaps, Colours paint) {
+    /** The coverage tables; {@code races} adds the table of races. */
+    public static List<String> tables(CheckReport report, boolean races, Colours paint) {
         CheckText text = new CheckText(report, paint);
         text.presets();
         if (report.divergence() == null) {
             text.operations();
             text.properties();
             text.blocks();
-            text.overlaps(overlaps);
+            text.races(races);
             List<String> never = report.neverReached();
             text.say("never reached", never);
             List<String> unmet = report.neverMet();
             if (!never.containsAll(unmet)) {
-                text.say("premises not met", unmet);
+                text.say("preconditions not met", unmet);
             }
         }
         text.say("checks switched off", report.off());
@@ -104,8 +104,8 @@ public final class CheckText {
     }
 
     private void properties() {
-        Table table = new Table("property", ">premise met");
-        CheckReport.properties().forEach(name -> table.row(name, report.premises(name)));
+        Table table = new Table("property", ">precondition met");
+        CheckReport.properties().forEach(name -> table.row(name, report.preconditions(name)));
         add(table);
     }
 
@@ -120,11 +120,11 @@ public final class CheckText {
         add(table);
     }
 
-    private void overlaps(boolean all) {
-        RaceCoverage overlaps = report.coverage().overlaps();
-        lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(overlaps)));
+    private void races(boolean all) {
+        RaceCoverage races = report.coverage().races();
+        lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(races)));
         if (all) {
-            lines.addAll(RaceCoverageText.lines(overlaps, paint));
+            lines.addAll(RaceCoverageText.lines(races, paint));
         }
         lines.add("");
     }

@@ -25,7 +25,7 @@ public enum Colours {
     }
 
     /** Yellow, for an inconclusive result. */
-    public String unsure(String text) {
+    public String inconclusive(String text) {
         return wrapped("33", text);
     }
 
@@ -34,7 +34,7 @@ public enum Colours {
         return switch (verdict) {
             case PASS, REPRODUCED -> good(text);
             case FAIL -> bad(text);
-            case INCONCLUSIVE, SKIP -> unsure(text);
+            case INCONCLUSIVE, SKIP -> inconclusive(text);
         };
     }
 

@@ -25,7 +25,7 @@ final class ExploreJson {
         json.add("left", Json.strings(report.left()));
         json.add("neverReached", Json.strings(report.neverReached()));
         json.add("rejectionsNeverGiven", Json.strings(report.rejectionsNeverGiven()));
-        json.add("census", counts(report.census(), false));
+        json.add("coverageCounts", counts(report.coverageCounts(), false));
         Counterexample cex = report.found();
         json.add("divergence", cex == null ? JsonNull.INSTANCE : CexJson.of(cex));
         json.add("file", Json.orNull(report.file()));
@@ -58,8 +58,8 @@ final class ExploreJson {
         JsonObject json = new JsonObject();
         json.add("operations", Json.strings(row.operationsNeverTaken()));
         json.add("arguments", Json.strings(row.argumentsNeverTaken()));
-        json.add("premises", Json.strings(row.premisesNeverMet()));
-        json.add("overlaps", Json.strings(row.overlapsNeverMet()));
+        json.add("preconditions", Json.strings(row.preconditionsNeverMet()));
+        json.add("races", Json.strings(row.racesNeverReached()));
         json.add("rejections", Json.strings(row.rejectionsNeverGiven()));
         return json;
     }

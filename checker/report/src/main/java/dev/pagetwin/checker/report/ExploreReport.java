@@ -101,8 +101,8 @@ public record ExploreReport(
     /** Enabled operations, property preconditions and races that no preset reached. */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverReached(ExplorationResult::taken));
-        never.addAll(inAll(ExplorationResult::premisesNeverMet));
-        never.addAll(inAll(ExplorationResult::overlapsNeverMet));
+        never.addAll(inAll(ExplorationResult::preconditionsNeverMet));
+        never.addAll(inAll(ExplorationResult::racesNeverReached));
         return never;
     }
 
@@ -134,8 +134,8 @@ public record ExploreReport(
     }
 
     /** Coverage counters, summed over all presets. */
-    Map<String, Long> census() {
-        return sum(ExplorationResult::census);
+    Map<String, Long> coverageCounts() {
+        return sum(ExplorationResult::coverageCounts);
     }
 
     static long perSecond(long n, ExplorationResult row) {

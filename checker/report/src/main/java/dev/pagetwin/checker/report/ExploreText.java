@@ -76,14 +76,15 @@ final class ExploreText {
 
     /** Coverage gaps per preset. */
     private List<String> missed() {
-        Table table = new Table("not reached in", ">operations", ">arguments", ">premises", ">races", ">rejections");
+        Table table =
+                new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
         for (ExplorationResult row : report.rows()) {
             table.row(
                     row.question().preset().name(),
                     row.operationsNeverTaken().size(),
                     row.argumentsNeverTaken().size(),
-                    row.premisesNeverMet().size(),
-                    row.overlapsNeverMet().size(),
+                    row.preconditionsNeverMet().size(),
+                    row.racesNeverReached().size(),
                     row.rejectionsNeverGiven().size());
         }
         return table.lines(paint);

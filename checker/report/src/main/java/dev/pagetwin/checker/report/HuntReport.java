@@ -62,9 +62,9 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
         List<String> lines = new ArrayList<>(table.lines(paint));
         if (rows.stream()
                 .map(row -> row.caught().counterexample())
-                .anyMatch(cex -> cex != null && cex.divergence().showsWhatIsNotTheirs())) {
+                .anyMatch(cex -> cex != null && cex.divergence().leaksInformation())) {
             lines.add("");
-            lines.addAll(Wrap.words("", Divergence.TELL_FIRST));
+            lines.addAll(Wrap.words("", Divergence.DISCLOSURE_NOTICE));
         }
         return lines;
     }

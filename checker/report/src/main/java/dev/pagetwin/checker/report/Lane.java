@@ -13,15 +13,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Lane(LaneKind kind, String name, List<Change> changes) {
     /** The attributes that changed at a step. */
-    public record Change(int step, List<Attribute> traits) {
+    public record Change(int step, List<Attribute> attributes) {
         /** The change as one line. */
         public String text() {
-            return traits.stream().map(Attribute::text).collect(Collectors.joining(", "));
+            return attributes.stream().map(Attribute::text).collect(Collectors.joining(", "));
         }
 
         /** Whether specification and implementation differ here. */
         public boolean split() {
-            return traits.stream().anyMatch(trait -> trait.impl() != null);
+            return attributes.stream().anyMatch(attribute -> attribute.impl() != null);
         }
     }
 

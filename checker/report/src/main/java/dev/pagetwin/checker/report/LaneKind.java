@@ -15,15 +15,15 @@ import java.util.function.BiPredicate;
 public record LaneKind(String id, String words, BiPredicate<Bounds, String> has) {
     /** All types in matching order; the last matches anything. */
     public static final List<LaneKind> ALL = List.of(
-            new LaneKind("space", "address space", (b, lane) -> isOne(b.mmIds(), lane)),
+            new LaneKind("mm", "address space", (b, lane) -> isOne(b.mmIds(), lane)),
             new LaneKind("call", "call in progress", (b, lane) -> lane.endsWith(" call")),
-            new LaneKind("pte", "page table entry", (b, lane) -> isEntry(b, lane)),
+            new LaneKind("pte", "page table entry", (b, lane) -> isPte(b, lane)),
             new LaneKind("page", "page frame", (b, lane) -> isOne(b.pfns(), lane)),
             new LaneKind("slot", "swap slot", (b, lane) -> isOne(b.slotIds(), lane)),
-            new LaneKind("record", "saved tags", (b, lane) -> lane.endsWith(Lanes.RECORD)),
+            new LaneKind("saved-tags", "saved tags", (b, lane) -> lane.endsWith(Lanes.SAVED_TAGS)),
             new LaneKind("offset", "page of the shared file", (b, lane) -> isOne(b.offsetIds(), lane)),
             new LaneKind("device", "swap device", (b, lane) -> lane.startsWith("swap device")),
-            new LaneKind("orphans", "saved tags without an owner", (b, lane) -> lane.equals("leaked tag storage")),
+            new LaneKind("leaked-tags", "leaked tag storage", (b, lane) -> lane.equals("leaked tag storage")),
             new LaneKind("counter", "counter", (b, lane) -> lane.matches("\\S+ (refcount|mapcount|swap count)")),
             new LaneKind("other", "other", (b, lane) -> true));
 
@@ -38,7 +38,7 @@ public record LaneKind(String id, String words, BiPredicate<Bounds, String> has)
         return ids.stream().anyMatch(id -> id.symbol().equals(lane));
     }
 
-    private static boolean isEntry(Bounds bounds, String lane) {
+    private static boolean isPte(Bounds bounds, String lane) {
         int gap = lane.indexOf(' ');
         return gap > 0
                 && isOne(bounds.mmIds(), lane.substring(0, gap))

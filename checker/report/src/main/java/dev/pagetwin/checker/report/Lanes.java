@@ -13,14 +13,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Builds a timeline for each object that changed during a run. */
 public final class Lanes {
     /** The name suffix of a swap slot's saved tags. */
-    static final String RECORD = " tag buffer";
+    static final String SAVED_TAGS = " tag buffer";
 
     private final List<RecordedRun.Frame> frames;
     private final List<Lane> lanes = new ArrayList<>();
 
     /** An object's attributes in specification and implementation. */
     private record Held(List<String> spec, @Nullable List<String> impl) {
-        Attribute trait(int i) {
+        Attribute attribute(int i) {
             String same = spec.get(i);
             return new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i));
         }
@@ -30,13 +30,13 @@ public final class Lanes {
         }
     }
 
-    private Lanes(RecordedRun film) {
-        this.frames = film.frames();
+    private Lanes(RecordedRun recording) {
+        this.frames = recording.frames();
     }
 
     /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
-    public static List<Lane> of(RecordedRun film) {
-        Lanes lanes = new Lanes(film);
+    public static List<Lane> of(RecordedRun recording) {
+        Lanes lanes = new Lanes(recording);
         lanes.follow(frame -> held(frame, Cells::of), false);
         lanes.follow(Lanes::records, false);
         lanes.follow(frame -> held(frame, Cells::counters), true);
@@ -44,8 +44,8 @@ public final class Lanes {
     }
 
     /** The timelines as lines of at most {@value Wrap#WIDTH} characters. */
-    static List<String> lines(RecordedRun film) {
-        List<Lane> lanes = of(film);
+    static List<String> lines(RecordedRun recording) {
+        List<Lane> lanes = of(recording);
         int width = lanes.stream().mapToInt(lane -> lane.name().length()).max().orElse(0);
         List<String> lines = new ArrayList<>();
         for (Lane lane : lanes) {
@@ -66,9 +66,9 @@ public final class Lanes {
         Map<String, Boolean> split = new LinkedHashMap<>();
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
             view.apply(frame).forEach((lane, now) -> {
-                List<Attribute> traits = changes(before.getOrDefault(lane, now), now);
-                if (!traits.isEmpty()) {
-                    found.computeIfAbsent(lane, name -> new ArrayList<>()).add(new Change(frame.step(), traits));
+                List<Attribute> attributes = changes(before.getOrDefault(lane, now), now);
+                if (!attributes.isEmpty()) {
+                    found.computeIfAbsent(lane, name -> new ArrayList<>()).add(new Change(frame.step(), attributes));
                 }
                 split.merge(lane, now.split(), Boolean::logicalOr);
                 before.put(lane, now);
@@ -87,16 +87,16 @@ public final class Lanes {
         Map<String, List<String>> spec = view.apply(frame.spec());
         Map<String, List<String>> impl = other == null ? Map.of() : view.apply(other);
         Map<String, Held> held = new LinkedHashMap<>();
-        spec.forEach((lane, traits) -> held.put(lane, new Held(traits, impl.get(lane))));
+        spec.forEach((lane, attributes) -> held.put(lane, new Held(attributes, impl.get(lane))));
         return held;
     }
 
     /** Saved tags exist only in the implementation; the specification has expected tags. */
     private static Map<String, Held> records(RecordedRun.Frame frame) {
         Map<String, Held> held = new LinkedHashMap<>();
-        List<String> records = frame.beneath().records();
+        List<String> records = frame.implOnly().records();
         for (int slot = 0; slot < records.size(); slot++) {
-            String name = frame.spec().machine().bounds().slotIds().get(slot) + RECORD;
+            String name = frame.spec().machine().bounds().slotIds().get(slot) + SAVED_TAGS;
             String tags = records.get(slot);
             held.put(name, new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
@@ -106,8 +106,8 @@ public final class Lanes {
     private static List<Attribute> changes(Held old, Held now) {
         List<Attribute> changes = new ArrayList<>();
         for (int i = 0; i < now.spec().size(); i++) {
-            if (!old.trait(i).equals(now.trait(i))) {
-                changes.add(now.trait(i));
+            if (!old.attribute(i).equals(now.attribute(i))) {
+                changes.add(now.attribute(i));
             }
         }
         return changes;

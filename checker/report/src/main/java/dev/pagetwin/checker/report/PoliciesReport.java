@@ -115,7 +115,7 @@ public record PoliciesReport(Comparison comparison) {
     /** The summary line. */
     public String sentence() {
         List<PolicyMeasurement> rows = comparison.rows();
-        String strays = rows.stream()
+        String mayTagStorage = rows.stream()
                 .filter(row -> !row.holds())
                 .map(row -> row.policy() + " in " + row.workload().text())
                 .collect(Collectors.joining(", "));
@@ -127,7 +127,7 @@ public record PoliciesReport(Comparison comparison) {
                 holding,
                 rows.size(),
                 comparison.steps(),
-                strays.isEmpty() ? "none failed" : "failed: " + strays);
+                mayTagStorage.isEmpty() ? "none failed" : "failed: " + mayTagStorage);
     }
 
     /** The report as JSON. */

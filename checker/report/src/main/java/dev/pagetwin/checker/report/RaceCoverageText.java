@@ -16,44 +16,44 @@ final class RaceCoverageText {
     private RaceCoverageText() {}
 
     /** A one-line summary. */
-    static String summary(RaceCoverage overlaps) {
+    static String summary(RaceCoverage races) {
         int[] possible = {0};
-        overlaps.each((overlap, n) -> possible[0] += ImpossibleRaces.why(overlap) == null ? 1 : 0);
-        return overlaps.reached() + " of " + possible[0] + " possible races were reached";
+        races.each((race, n) -> possible[0] += ImpossibleRaces.why(race) == null ? 1 : 0);
+        return races.reached() + " of " + possible[0] + " possible races were reached";
     }
 
     /** One row per in-progress activity, then the uncovered races, and the impossible ones with reasons. */
-    static List<String> lines(RaceCoverage overlaps, Colours paint) {
+    static List<String> lines(RaceCoverage races, Colours paint) {
         Table table = new Table("in flight", ">operations taken", ">impossible", ">never reached");
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             int[] cells = new int[3];
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                Race overlap = new Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
-                boolean impossible = ImpossibleRaces.why(overlap) != null;
-                cells[overlaps.taken(i, j) > 0 ? 0 : impossible ? 1 : 2]++;
+                Race race = new Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
+                boolean impossible = ImpossibleRaces.why(race) != null;
+                cells[races.taken(i, j) > 0 ? 0 : impossible ? 1 : 2]++;
             }
             table.row(InFlight.ALL.get(i).name(), cells[0], cells[1], cells[2]);
         }
         List<String> lines = new ArrayList<>(table.lines(paint));
         lines.add("");
-        lines.addAll(Wrap.words("never reached  ", words(overlaps.neverReached())));
-        lines.addAll(Wrap.words("reached but marked impossible  ", words(overlaps.reachedInSpite())));
-        reasons(overlaps).forEach((why, what) -> lines.addAll(Wrap.words("impossible  ", why + ": " + what)));
+        lines.addAll(Wrap.words("never reached  ", words(races.neverReached())));
+        lines.addAll(Wrap.words("reached but marked impossible  ", words(races.reachedThoughImpossible())));
+        reasons(races).forEach((why, what) -> lines.addAll(Wrap.words("impossible  ", why + ": " + what)));
         return lines;
     }
 
-    private static String words(List<Race> overlaps) {
-        return overlaps.isEmpty()
+    private static String words(List<Race> races) {
+        return races.isEmpty()
                 ? "none"
-                : String.join(", ", overlaps.stream().map(Race::toString).toList());
+                : String.join(", ", races.stream().map(Race::toString).toList());
     }
 
-    private static Map<String, String> reasons(RaceCoverage overlaps) {
+    private static Map<String, String> reasons(RaceCoverage races) {
         Map<String, String> reasons = new TreeMap<>();
-        overlaps.each((overlap, n) -> {
-            String why = ImpossibleRaces.why(overlap);
+        races.each((race, n) -> {
+            String why = ImpossibleRaces.why(race);
             if (why != null) {
-                reasons.merge(why, overlap.toString(), (a, b) -> a + ", " + b);
+                reasons.merge(why, race.toString(), (a, b) -> a + ", " + b);
             }
         });
         return reasons;

@@ -28,13 +28,13 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
      * @param step the step number; 0 is boot
      * @param spec the specification's state
      * @param impl the implementation's state, or null if unreadable
-     * @param beneath implementation-only state; empty if unreadable
+     * @param implOnly implementation-only state; empty if unreadable
      * @param monitored how often each {@link Monitor}'s precondition was met so far
      */
-    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState beneath, List<Long> monitored) {}
+    public record Frame(int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<Long> monitored) {}
 
     /** A state and its reference counts. */
-    public record Side(Machine machine, Accounting ledger) {}
+    public record Side(Machine machine, Accounting accounting) {}
 
     /**
      * Implementation-only state.
@@ -65,28 +65,28 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
         for (int i = 0; i < Monitor.ALL.size(); i++) {
             monitored.add(twin.oracle().monitored(i));
         }
-        return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), beneath(twin, spec), monitored);
+        return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), implOnly(twin, spec), monitored);
     }
 
     /** The state may be unreadable after a crash. */
     private static @Nullable Side impl(Twin twin) {
         try {
-            return new Side(twin.implMachine(), twin.implLedger());
+            return new Side(twin.implMachine(), twin.implAccounting());
         } catch (RuntimeException e) {
             return null;
         }
     }
 
-    private static ImplOnlyState beneath(Twin twin, Machine spec) {
+    private static ImplOnlyState implOnly(Twin twin, Machine spec) {
         try {
-            HiddenState residue = twin.residue();
+            HiddenState hiddenState = twin.hiddenState();
             List<String> records = new ArrayList<>();
             for (int slot = 0; slot < spec.bounds().slots(); slot++) {
                 StringBuilder tags = new StringBuilder();
                 for (int granule = 0;
-                        residue.kept(slot) && granule < spec.bounds().granules();
+                        hiddenState.kept(slot) && granule < spec.bounds().granules();
                         granule++) {
-                    tags.append(Integer.toHexString(residue.record(slot, granule)));
+                    tags.append(Integer.toHexString(hiddenState.record(slot, granule)));
                 }
                 records.add(tags.toString());
             }

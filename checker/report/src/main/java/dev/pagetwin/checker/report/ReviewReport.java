@@ -16,14 +16,14 @@ import java.util.Locale;
 /**
  * The results of reviewing a patch series.
  *
- * @param posting the result for each review question, for the series as posted
+ * @param series the result for each review question, for the series as posted
  * @param proposals for each proposed fix, the result for each question
  * @param others for each alternative design, the result for each preset
  * @param interrupted whether the review was interrupted
  */
 public record ReviewReport(
         Review review,
-        List<Answer> posting,
+        List<Answer> series,
         List<List<Answer>> proposals,
         List<List<Answer>> others,
         boolean interrupted) {
@@ -31,12 +31,12 @@ public record ReviewReport(
      * FAIL if any counterexample was found for the series or an alternative; INCONCLUSIVE if a search was cut short.
      */
     public Verdict verdict() {
-        if (posting.stream().anyMatch(answer -> answer.counterexample() != null)
+        if (series.stream().anyMatch(answer -> answer.counterexample() != null)
                 || others.stream().flatMap(List::stream).anyMatch(answer -> answer.counterexample() != null)) {
             return Verdict.FAIL;
         }
         boolean all = !interrupted
-                && posting.stream().allMatch(Answer::complete)
+                && series.stream().allMatch(Answer::complete)
                 && others.stream().flatMap(List::stream).allMatch(Answer::complete);
         return all ? Verdict.PASS : Verdict.INCONCLUSIVE;
     }
@@ -44,16 +44,16 @@ public record ReviewReport(
     /** A row for each question, then one for each other design and preset. */
     public List<String> lines(Colours paint) {
         List<String> headings =
-                new ArrayList<>(List.of("question", review.posting().name(), ">steps"));
+                new ArrayList<>(List.of("question", review.series().name(), ">steps"));
         proposals.forEach(answers -> headings.add(answers.get(0).design().name()));
         others.forEach(answers -> headings.add(answers.get(0).design().name()));
         Table table = new Table(headings.toArray(String[]::new));
         for (int i = 0; i < review.concerns().size(); i++) {
             Concern concern = review.concerns().get(i);
-            Counterexample cex = posting.get(i).counterexample();
+            Counterexample cex = series.get(i).counterexample();
             List<Object> cells = new ArrayList<>();
             cells.add(concern.question());
-            cells.add(word(posting.get(i)));
+            cells.add(word(series.get(i)));
             cells.add(cex == null ? "-" : (Object) cex.steps().size());
             int question = i;
             proposals.forEach(answers -> cells.add(word(answers.get(question))));
@@ -64,7 +64,7 @@ public record ReviewReport(
         lines.add("");
         Table looked = new Table("design", "preset", ">states explored", "");
         List<Answer> whole =
-                new ArrayList<>(posting.stream().filter(Answer::complete).toList());
+                new ArrayList<>(series.stream().filter(Answer::complete).toList());
         others.forEach(whole::addAll);
         whole.stream()
                 .map(answer ->
@@ -120,7 +120,7 @@ public record ReviewReport(
         if (interrupted) {
             parts.add("interrupted");
         }
-        parts.add(holes(posting));
+        parts.add(holes(series));
         proposals.forEach(answers -> parts.add(holes(answers)));
         for (List<Answer> answers : others) {
             boolean holds = answers.stream().allMatch(answer -> word(answer).equals("PASS"));
@@ -157,7 +157,7 @@ public record ReviewReport(
     }
 
     private JsonObject json(Concern concern) {
-        JsonObject json = json(posting.get(review.concerns().indexOf(concern)));
+        JsonObject json = json(series.get(review.concerns().indexOf(concern)));
         json.addProperty("question", concern.question());
         json.addProperty("property", concern.property());
         return json;

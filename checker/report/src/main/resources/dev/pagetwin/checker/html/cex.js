@@ -52,10 +52,10 @@
     const gap = until => {
       if (until > next) row.append(make("td", {class: "gap", colspan: until - next}));
     };
-    for (const [step, traits] of cells) {
+    for (const [step, attributes] of cells) {
       gap(step);
-      row.append(make("td", {}, ...traits.map(trait => Array.isArray(trait)
-        ? split(text(trait[0]), text(trait[1])) : make("span", {}, text(trait)))));
+      row.append(make("td", {}, ...attributes.map(attribute => Array.isArray(attribute)
+        ? split(text(attribute[0]), text(attribute[1])) : make("span", {}, text(attribute)))));
       next = step + 1;
     }
     gap(to + 1);
@@ -65,12 +65,12 @@
   function lanes() {
     const cells = data.lanes.map(() => []);
     for (let step = from; step <= to; step++) {
-      for (const [lane, ...traits] of data.changes[step]) cells[lane].push([step, traits]);
+      for (const [lane, ...attributes] of data.changes[step]) cells[lane].push([step, attributes]);
     }
     return cells.map((list, lane) => laneRow(lane, list));
   }
 
-  const SIGNS = {".": ["silent", "·"], "+": ["holds", "+"], "x": ["broken", "✗"], "?": ["unknown", "?"]};
+  const SIGNS = {".": ["unexercised", "·"], "+": ["holds", "+"], "x": ["broken", "✗"], "?": ["unknown", "?"]};
 
   function marksRow(property) {
     const name = make("th", {scope: "row"}, make("span", {title: visible(property.sentence)}, property.name));
@@ -227,8 +227,8 @@
 
   function has(step, words) {
     const [op, args, result] = data.steps[step - 1].map(text);
-    const changes = data.changes[step].map(([lane, ...traits]) =>
-      text(data.lanes[lane][1]) + " " + traits.flat().map(text).join(" "));
+    const changes = data.changes[step].map(([lane, ...attributes]) =>
+      text(data.lanes[lane][1]) + " " + attributes.flat().map(text).join(" "));
     return `${op} ${args} = ${result} ${changes.join(" ")}`.toLowerCase().includes(words);
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the HTML of a counterexample report. {@code PagesInBrowser} tests its behaviour. */
 class CexPageTest {
-    private static final int MOST_BYTES = 300_000;
+    private static final int MAX_BYTES = 300_000;
     private static final Pattern DATA =
             Pattern.compile("<script type=\"application/json\" id=\"data\">(.*?)</script>", Pattern.DOTALL);
     private static final Pattern TAG = Pattern.compile("</?([a-z0-9]+)\\b");
@@ -44,10 +44,10 @@ class CexPageTest {
         JsonObject schema =
                 JsonParser.parseString(Templates.resource("schema.json")).getAsJsonObject();
         for (Counterexample cex : Pages.committed()) {
-            CexReportData sheet = Pages.sheet(cex);
-            String page = CexPage.of(sheet);
-            cellsAreSplitWhereTheSidesDifferAndOnlyThere(cex, sheet);
-            assertThat(bytes(page)).as(cex.id()).isLessThan(MOST_BYTES);
+            CexReportData report = Pages.report(cex);
+            String page = CexPage.of(report);
+            cellsAreSplitWhereTheSidesDifferAndOnlyThere(cex, report);
+            assertThat(bytes(page)).as(cex.id()).isLessThan(MAX_BYTES);
             assertThat(page.replace("http://www.w3.org/2000/svg", ""))
                     .as(cex.id())
                     .contains(" at step " + cex.steps().size(), "id=\"step-1\"")
@@ -75,23 +75,23 @@ class CexPageTest {
                 .contains("10 of 48 steps, shortest possible.");
     }
 
-    private static void cellsAreSplitWhereTheSidesDifferAndOnlyThere(Counterexample cex, CexReportData sheet) {
-        RecordedRun.Frame end = sheet.film().frames().get(sheet.steps());
+    private static void cellsAreSplitWhereTheSidesDifferAndOnlyThere(Counterexample cex, CexReportData report) {
+        RecordedRun.Frame end = report.recording().frames().get(report.steps());
         boolean differs = end.impl() != null && !end.spec().equals(end.impl());
         Set<Integer> split = new TreeSet<>();
-        sheet.lanes()
+        report.lanes()
                 .forEach(lane ->
                         lane.changes().stream().filter(Lane.Change::split).forEach(change -> split.add(change.step())));
         // Where states are compared, the first difference ends the run.
         if (cex.compare() == Compare.STATE) {
-            assertThat(split).as(cex.id()).isSubsetOf(differs ? Set.of(sheet.steps()) : Set.of());
+            assertThat(split).as(cex.id()).isSubsetOf(differs ? Set.of(report.steps()) : Set.of());
         }
     }
 
     @Test
     void brokenPropertyIsMarkedAtTheLastStepAndNowhereElse() throws Exception {
-        CexReportData sheet = Pages.sheet(Pages.of("mte", "unuse-forgets-restore"));
-        for (Marks row : sheet.marks()) {
+        CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
+        for (Marks row : report.marks()) {
             boolean broken = row.name().equals("ProgramReadsItsTags");
             assertThat(row.broken()).as(row.name()).isEqualTo(broken);
             assertThat(row.marks()).hasSize(11);
@@ -101,15 +101,15 @@ class CexPageTest {
 
     @Test
     void everyKindOfOperationIsPossibleOrStopped() throws Exception {
-        CexReportData sheet = Pages.sheet(Pages.of("mte", "unuse-forgets-restore"));
-        assertThat(sheet.possible()).hasSize(10);
-        for (List<EnabledOps> kinds : sheet.possible()) {
+        CexReportData report = Pages.report(Pages.of("mte", "unuse-forgets-restore"));
+        assertThat(report.possible()).hasSize(10);
+        for (List<EnabledOps> kinds : report.possible()) {
             assertThat(kinds).isNotEmpty().allSatisfy(kind -> {
                 int stopped = kind.stopped().values().stream().mapToInt(n -> n).sum();
                 assertThat(kind.possible() + stopped).as(kind.name()).isEqualTo(kind.all());
             });
         }
-        assertThat(sheet.possible().get(9))
+        assertThat(report.possible().get(9))
                 .anySatisfy(kind -> assertThat(kind)
                         .isEqualTo(new EnabledOps("unuse", 2, 1, List.of("mm=A va=v0"), Map.of("no-such-mm", 1))));
     }
@@ -123,19 +123,19 @@ class CexPageTest {
     @Test
     void textOfAFileIsTextOnThePage() throws Exception {
         Counterexample plain = Pages.of("mte", "unuse-forgets-restore");
-        List<String> story = new ArrayList<>();
+        List<String> description = new ArrayList<>();
         for (int i = 0; i < 140; i++) {
-            story.add((i + " <b>\"'&" + "x".repeat(90)).substring(0, 76));
+            description.add((i + " <b>\"'&" + "x".repeat(90)).substring(0, 76));
         }
-        Counterexample cex = Pages.told(plain, HOSTILE, story, HOSTILE);
+        Counterexample cex = Pages.described(plain, HOSTILE, description, HOSTILE);
         String page = Pages.page(cex);
-        assertThat(String.join("", story)).hasSizeGreaterThan(10_000);
-        assertThat(tags(page)).isEqualTo(tags(Pages.page(Pages.told(plain, "plain", List.of("plain"), "plain"))));
+        assertThat(String.join("", description)).hasSizeGreaterThan(10_000);
+        assertThat(tags(page)).isEqualTo(tags(Pages.page(Pages.described(plain, "plain", List.of("plain"), "plain"))));
         JsonObject about = data(page).getAsJsonObject("counterexample");
         assertThat(about.get("title").getAsString()).isEqualTo(HOSTILE);
         assertThat(about.get("why").getAsString()).isEqualTo(HOSTILE);
         assertThat(about.getAsJsonArray("story")).hasSize(140);
-        assertThat(bytes(page)).isLessThan(MOST_BYTES);
+        assertThat(bytes(page)).isLessThan(MAX_BYTES);
     }
 
     /** Counts the start and end tags of each element. */
@@ -174,7 +174,7 @@ class CexPageTest {
                         "(?m)^bounds .*$",
                         "bounds   tiny-unuse mms=26 vas=1024 pages=1024 slots=1024 granules=256 tags=16 data=2");
         String page = Pages.page(Counterexamples.parse("large.cex", text));
-        assertThat(bytes(page)).isLessThan(MOST_BYTES);
+        assertThat(bytes(page)).isLessThan(MAX_BYTES);
         assertThat(page).contains("p0 is exclusive", "Other fields that change during the run", "they were not tried");
     }
 
@@ -183,7 +183,7 @@ class CexPageTest {
         Counterexample cex = Pages.longRun(2000);
         assertThat(cex.steps()).hasSizeGreaterThan(2000);
         String page = Pages.page(cex);
-        assertThat(bytes(page)).isLessThan(MOST_BYTES);
+        assertThat(bytes(page)).isLessThan(MAX_BYTES);
         assertThat(data(page).getAsJsonArray("steps")).hasSize(cex.steps().size());
         assertThat(page).contains("stepping shows the others");
     }

@@ -64,10 +64,10 @@ public final class Pages {
 
     /** The HTML report of a counterexample. */
     public static String page(Counterexample cex) {
-        return CexPage.of(sheet(cex));
+        return CexPage.of(report(cex));
     }
 
-    static CexReportData sheet(Counterexample cex) {
+    static CexReportData report(Counterexample cex) {
         return CexReportData.of(cex, RecordedRun.of(cex, design(cex)));
     }
 
@@ -105,8 +105,8 @@ public final class Pages {
     }
 
     /** A copy with another title, description and root cause. */
-    public static Counterexample told(Counterexample cex, String title, List<String> story, String why) {
-        return cex.named(cex.id(), title).told(story, why);
+    public static Counterexample described(Counterexample cex, String title, List<String> description, String why) {
+        return cex.named(cex.id(), title).withDescription(description, why);
     }
 
     /** An unshrunk run: at least this many random steps before swapoff may start, then on to the divergence. */

@@ -208,7 +208,7 @@ class PagesInBrowser {
     void hostileTextIsText() throws Exception {
         String hostile = "<img src=x onerror=\"document.title='run'\"> </script><script>document.title='run'</script>"
                 + " '\"`& \u05e9\u05dc\u05d5\u05dd";
-        Counterexample cex = Pages.told(
+        Counterexample cex = Pages.described(
                 Pages.of("mte", "unuse-forgets-restore"),
                 hostile,
                 Collections.nCopies(120, "<b>" + "y".repeat(90)),
@@ -217,10 +217,10 @@ class PagesInBrowser {
         browser.press("ArrowLeft");
         assertThat(browser.text("h1")).isEqualTo(hostile);
         assertThat(browser.eval("document.title").getAsString()).isEqualTo(hostile);
-        assertThat(browser.eval("document.querySelectorAll('img, b b, h1 *, .story b').length")
+        assertThat(browser.eval("document.querySelectorAll('img, b b, h1 *, .description b').length")
                         .getAsInt())
                 .isZero();
-        assertThat(browser.text(".story")).hasSizeGreaterThan(10_000);
+        assertThat(browser.text(".description")).hasSizeGreaterThan(10_000);
         assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
                 .isLessThanOrEqualTo(1280);
         assertThat(browser.requests()).containsOnly(address);

@@ -67,8 +67,8 @@ class ExploreReportTest {
         JsonObject never = preset.getAsJsonObject("neverReached");
         assertThat(never.getAsJsonArray("operations")).isEmpty();
         assertThat(never.getAsJsonArray("arguments")).hasToString("[\"reclaim.writeback tagalloc=fails\"]");
-        assertThat(never.getAsJsonArray("premises").toString()).doesNotContain("FlagAfterTags");
-        assertThat(never.getAsJsonArray("overlaps").toString()).contains("copying with swapoff");
+        assertThat(never.getAsJsonArray("preconditions").toString()).doesNotContain("FlagAfterTags");
+        assertThat(never.getAsJsonArray("races").toString()).contains("copying with swapoff");
         assertThat(never.getAsJsonArray("rejections").size())
                 .isEqualTo(report.rejectionsNeverGiven().size());
     }

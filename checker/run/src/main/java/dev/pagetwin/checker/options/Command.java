@@ -101,8 +101,8 @@ public abstract class Command implements Callable<Integer> {
     }
 
     /** Declares that this command polls {@link #stop}, so a signal yields partial results. */
-    public void heed() {
-        root().interrupt().heed();
+    public void pollsStop() {
+        root().interrupt().pollsStop();
     }
 
     /** The stop flag that a signal sets. */
@@ -110,7 +110,7 @@ public abstract class Command implements Callable<Integer> {
         return root().interrupt();
     }
 
-    public ProgressReporter meter(String work) {
+    public ProgressReporter progressReporter(String work) {
         return ProgressReporter.of(root().progress(), work, err());
     }
 

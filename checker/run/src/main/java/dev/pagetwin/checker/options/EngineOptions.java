@@ -48,8 +48,8 @@ public final class EngineOptions {
     }
 
     /** The cluster for a random search, or null for a local one. */
-    public @Nullable Cluster connect(BudgetOptions effort) {
-        if (!isLocal() && effort.steps() == null) {
+    public @Nullable Cluster connect(BudgetOptions budgetOptions) {
+        if (!isLocal() && budgetOptions.steps() == null) {
             throw new BadInput(
                     "--engine " + engine + ": found no --steps, expected a number of them: how far a time goes "
                             + "depends on the machines");

@@ -18,7 +18,7 @@ public final class Interrupt implements Stop {
     private static final int BY_SIGNAL = 128;
 
     private final PrintWriter err;
-    private volatile boolean heeded;
+    private volatile boolean polled;
     private volatile boolean requested;
 
     /** Acknowledges signals on {@code err}. */
@@ -27,8 +27,8 @@ public final class Interrupt implements Stop {
     }
 
     /** Declares that the command polls the stop flag. */
-    public void heed() {
-        heeded = true;
+    public void pollsStop() {
+        polled = true;
     }
 
     @Override
@@ -73,15 +73,15 @@ public final class Interrupt implements Stop {
         if (requested) {
             System.exit(BY_SIGNAL + number);
         }
-        if (!heeded) {
-            said("interrupted");
+        if (!polled) {
+            announce("interrupted");
             System.exit(ExitCode.INCONCLUSIVE);
         }
         request();
-        said("interrupted, stopping; repeat to exit at once");
+        announce("interrupted, stopping; repeat to exit at once");
     }
 
-    private void said(String what) {
+    private void announce(String what) {
         err.println("pagetwin: " + what);
         err.flush();
     }

@@ -38,7 +38,7 @@ public final class Names {
         return Presets.ALL.stream().map(Preset::name).toList();
     }
 
-    public static List<String> postings() {
+    public static List<String> seriesNames() {
         return Stream.concat(Review.ALL.stream().map(Review::name), Stream.of(BlockReservation.NAME))
                 .toList();
     }
@@ -71,7 +71,7 @@ public final class Names {
     public static final class OfSeries implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
-            return postings().iterator();
+            return seriesNames().iterator();
         }
     }
 }

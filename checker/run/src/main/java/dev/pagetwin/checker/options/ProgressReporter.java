@@ -65,14 +65,14 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         public void at(String what, long done, long all) {
             at = new At(what, done, all);
             if (clock == null) {
-                Thread thread = new Thread(this::tell, "meter");
+                Thread thread = new Thread(this::report, "meter");
                 thread.setDaemon(true);
                 thread.start();
                 clock = thread;
             }
         }
 
-        private void tell() {
+        private void report() {
             long begun = System.nanoTime();
             try {
                 for (long wait = FIRST_MS; ; wait = EVERY_MS) {

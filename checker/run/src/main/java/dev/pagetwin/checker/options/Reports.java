@@ -69,7 +69,7 @@ public final class Reports {
             @Nullable Integer threads,
             @Nullable Path out,
             Function<RunContext, RunResult> work) {
-        command.heed();
+        command.pollsStop();
         checkWritable(out);
         String name = command.commandLine().getCommandName();
         Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline);
@@ -79,13 +79,13 @@ public final class Reports {
         }
         RunContext context;
         RunResult result;
-        try (ProgressReporter meter = command.meter(name)) {
+        try (ProgressReporter progress = command.progressReporter(name)) {
             context = new RunContext(
                     budget,
                     seed,
                     threads,
                     out == null ? Path.of("") : out,
-                    meter,
+                    progress,
                     command.stop(),
                     known,
                     command.root().unwritten()::add);

@@ -15,8 +15,8 @@ public final class Terminal {
 
     /** Whether to use colours; honours NO_COLOR. */
     public static boolean colours() {
-        String wish = System.getenv("NO_COLOR");
-        return PRESENT && (wish == null || wish.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
+        String noColor = System.getenv("NO_COLOR");
+        return PRESENT && (noColor == null || noColor.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
     }
 
     /** From Java 22 on there is a console without a terminal too, and a method that tells. */

@@ -78,7 +78,9 @@ public record DesignTarget(
                     "not proven minimal: " + (context.stop().requested() ? "interrupted" : "a limit was reached"));
         }
         return shrinking.write(
-                shrunk.steps().equals(cex.steps()) ? shrunk : Hunt.goneOn(shrunk, cex, subject, context.stop()),
+                shrunk.steps().equals(cex.steps())
+                        ? shrunk
+                        : Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop()),
                 explorer != null);
     }
 

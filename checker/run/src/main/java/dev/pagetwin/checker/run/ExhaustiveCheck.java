@@ -48,7 +48,7 @@ public record ExhaustiveCheck(
             ExplorationResult row = remote == null
                     ? explorer.explore(question, questions.size() > 1, context.stop(), context.progress(), throughput)
                     : explorer.explore(
-                            question, recipe(question, remote), remote.cluster(), context.progress(), throughput);
+                            question, modelSource(question, remote), remote.cluster(), context.progress(), throughput);
             rows.add(row);
             if (row.failing() != null || context.stop().requested()) {
                 break;
@@ -99,7 +99,7 @@ public record ExhaustiveCheck(
                     Question.all(fitting, specOnly ? null : design, symmetric()).within(depth);
             // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
             boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
-            questions.add(wanted == null || stops ? all : all.wanting(wanted::shownBy));
+            questions.add(wanted == null || stops ? all : all.onlyMatching(wanted::shownBy));
         }
         if (!specOnly) {
             Explorer.checkSaves(design, questions.get(0).preset());
@@ -108,7 +108,7 @@ public record ExhaustiveCheck(
     }
 
     /** A serializable description of the search, for cluster workers. */
-    private PairModelSource recipe(Question question, Remote remote) {
+    private PairModelSource modelSource(Question question, Remote remote) {
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
         String only = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
         return new PairModelSource(
@@ -116,7 +116,7 @@ public record ExhaustiveCheck(
     }
 
     private boolean symmetric() {
-        return symmetry && (specOnly || design.keepsRecordsBySlot());
+        return symmetry && (specOnly || design.savesTagsBySlot());
     }
 
     private String subject() {

@@ -49,22 +49,22 @@ public record Explorer(Function<String, Options> options) {
         }
     }
 
-    /** Searches on a cluster. {@code recipe} must describe the same model as {@code question}. */
+    /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
     ExplorationResult explore(
-            Question question, PairModelSource recipe, Cluster cluster, Progress meter, Throughput throughput) {
+            Question question, PairModelSource modelSource, Cluster cluster, Progress reporter, Throughput throughput) {
         String name = question.preset().name();
         Options options = Options.defaults().withObserver(progress -> {
             throughput.at(name, progress.distinct());
-            show(name, progress, meter);
+            show(name, progress, reporter);
         });
         try {
             throughput.at(name, 0);
             return Exploration.of(question, options, (model, watched) -> {
-                if (!recipe.model().name().equals(model.name())) {
+                if (!modelSource.model().name().equals(model.name())) {
                     throw new IllegalStateException(
-                            "the recipe makes " + recipe.model().name() + ", not " + model.name());
+                            "the recipe makes " + modelSource.model().name() + ", not " + model.name());
                 }
-                return cluster.explore(recipe, watched.observer());
+                return cluster.explore(modelSource, watched.observer());
             });
         } catch (IllegalArgumentException e) {
             throw new BadInput("--preset " + name + ": " + e.getMessage());
@@ -74,7 +74,7 @@ public record Explorer(Function<String, Options> options) {
     }
 
     /** Searches locally. With several presets, each has its own checkpoint subdirectory. */
-    ExplorationResult explore(Question question, boolean several, Stop stop, Progress meter, Throughput throughput) {
+    ExplorationResult explore(Question question, boolean several, Stop stop, Progress reporter, Throughput throughput) {
         String name = question.preset().name();
         try {
             throughput.at(name, 0);
@@ -83,7 +83,7 @@ public record Explorer(Function<String, Options> options) {
                     .withStop(stop)
                     .withObserver(progress -> {
                         throughput.at(name, progress.distinct());
-                        show(name, progress, meter);
+                        show(name, progress, reporter);
                     });
             return Exploration.of(question, options);
         } catch (CheckpointException e) {
@@ -96,7 +96,7 @@ public record Explorer(Function<String, Options> options) {
     }
 
     /** Reports the progress of a search. */
-    public static void show(String name, SearchProgress p, Progress meter) {
+    public static void show(String name, SearchProgress p, Progress reporter) {
         String left = p.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", p.left());
         String what = String.format(
                 Locale.ROOT,
@@ -106,7 +106,7 @@ public record Explorer(Function<String, Options> options) {
                 p.distinct(),
                 p.statesPerSecond(),
                 left);
-        meter.at(what, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
+        reporter.at(what, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
     }
 
     /** The shortest counterexample with the same failure, or null if a limit ended the search. */

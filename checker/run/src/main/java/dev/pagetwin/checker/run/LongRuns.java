@@ -44,8 +44,8 @@ final class LongRuns {
     private LongRun read() {
         try {
             long size = Files.size(file);
-            if (size > LongRunFile.MOST) {
-                throw new BadInput(file + ": found " + size + " bytes, expected " + LongRunFile.MOST + " at most");
+            if (size > LongRunFile.MAX) {
+                throw new BadInput(file + ": found " + size + " bytes, expected " + LongRunFile.MAX + " at most");
             }
             return LongRunFile.parse(Files.readString(file));
         } catch (CharacterCodingException e) {

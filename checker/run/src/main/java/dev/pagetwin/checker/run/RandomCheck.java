@@ -87,7 +87,7 @@ public final class RandomCheck {
 
     RunResult run() {
         List<Preset> asked = PresetSelection.of(settings.presets()).stream()
-                .filter(preset -> !settings.presets().isEmpty() || design.matters(preset.bounds()))
+                .filter(preset -> !settings.presets().isEmpty() || design.isExercised(preset.bounds()))
                 .toList();
         List<Preset> chosen = asked.stream()
                 .map(preset -> PairModelSource.fitting(preset, design))
@@ -180,7 +180,7 @@ public final class RandomCheck {
     private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
         Campaign campaign = new Campaign(remote.cluster(), remote.design(), presets, context.seed());
         Campaign.Stopped found =
-                campaign.steps(steps, Rounds.STEPS_A_TURN, RandomSearch::breaksSomething, (what, n, all) -> {
+                campaign.steps(steps, Rounds.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
                     throughput.at(what, n);
                     context.progress().at(what, n, all);
                 });
@@ -235,7 +235,7 @@ public final class RandomCheck {
         String signature = Failures.signature(stopped.found().divergence());
         tests.add(
                 0,
-                Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.story(design, cex), context)
+                Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context)
                         .withSignature(signature));
         if (context.baseline().accepts(signature)) {
             tests.add(TestResult.of(

@@ -22,10 +22,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs random tests on several presets, round robin. */
 final class Rounds {
-    static final long STEPS_A_TURN = 20_000;
+    static final long STEPS_PER_TURN = 20_000;
 
     /** Short, so that the first presets also run after JIT warm-up. */
-    private static final long NANOS_A_TURN = 100_000_000;
+    private static final long NANOS_PER_TURN = 100_000_000;
 
     /** A preset without swap-out barely exercises saved tags, so it gets less time. */
     private static final int IDLE_ONE_IN = 8;
@@ -33,13 +33,13 @@ final class Rounds {
     /** Steps per preset after which a gap in coverage is no longer put down to a slow machine. */
     static final long COVERAGE_STEPS = 50_000;
 
-    private static final long COVERAGE_STEPS_A_TURN = 1_000;
+    private static final long COVERAGE_STEPS_PER_TURN = 1_000;
 
     private static final String ALL = "all presets";
 
     private final List<Turn> turns;
     private final long seed;
-    private final Progress meter;
+    private final Progress reporter;
     private final Throughput throughput;
     private final Stop stop;
     private final Baseline baseline;
@@ -71,7 +71,7 @@ final class Rounds {
     Rounds(List<Preset> presets, Design design, RunContext context, Throughput throughput) {
         this.turns = presets.stream().map(preset -> new Turn(preset, design)).toList();
         this.seed = context.seed();
-        this.meter = context.progress();
+        this.reporter = context.progress();
         this.throughput = throughput;
         this.stop = context.stop();
         this.baseline = context.baseline();
@@ -87,10 +87,10 @@ final class Rounds {
             for (int i = 0; i < turns.size(); i++) {
                 Turn turn = turns.get(i);
                 long share = all / turns.size() + (i < all % turns.size() ? 1 : 0);
-                long chunk = Math.min(STEPS_A_TURN, share - turn.steps());
+                long chunk = Math.min(STEPS_PER_TURN, share - turn.steps());
                 if (chunk > 0) {
                     long before = done();
-                    Progress progress = (what, n, most) -> meter.at(what, before + n, all);
+                    Progress progress = (what, n, most) -> reporter.at(what, before + n, all);
                     Stopped stopped = take(turn, seed, Limit.ofSteps(chunk), progress);
                     if (stopped != null) {
                         return stopped;
@@ -107,7 +107,7 @@ final class Rounds {
     Stopped time(Duration all) {
         long begun = System.nanoTime();
         long shares = turns.stream().mapToLong(turn -> turn.share).sum();
-        long rounds = Math.max(1, all.toNanos() * IDLE_ONE_IN / (NANOS_A_TURN * shares));
+        long rounds = Math.max(1, all.toNanos() * IDLE_ONE_IN / (NANOS_PER_TURN * shares));
         long slice = all.toNanos() / (rounds * shares);
         long ends = begun;
         for (long round = 0; round < rounds; round++) {
@@ -122,7 +122,7 @@ final class Rounds {
                         turn,
                         seed + i,
                         Limit.ofTime(left),
-                        (what, n, most) -> meter.at(
+                        (what, n, most) -> reporter.at(
                                 String.format(Locale.ROOT, "%s, %,d steps", what, before + n),
                                 System.nanoTime() - begun,
                                 all.toNanos()));
@@ -137,7 +137,7 @@ final class Rounds {
     /** Continues a timed search until coverage is complete. The bound is in steps, so machine speed does not decide. */
     @Nullable
     Stopped untilCovered() {
-        for (long goal = COVERAGE_STEPS_A_TURN; goal <= COVERAGE_STEPS; goal += COVERAGE_STEPS_A_TURN) {
+        for (long goal = COVERAGE_STEPS_PER_TURN; goal <= COVERAGE_STEPS; goal += COVERAGE_STEPS_PER_TURN) {
             if (stop.requested() || CheckReport.neverReached(rows(), coverage()).isEmpty()) {
                 break;
             }
@@ -147,8 +147,8 @@ final class Rounds {
                     Stopped stopped = take(
                             turn,
                             seed + i,
-                            Limit.ofSteps(COVERAGE_STEPS_A_TURN),
-                            (what, n, most) -> meter.at(what + ", completing coverage", 0, 0));
+                            Limit.ofSteps(COVERAGE_STEPS_PER_TURN),
+                            (what, n, most) -> reporter.at(what + ", completing coverage", 0, 0));
                     if (stopped != null) {
                         return stopped;
                     }
@@ -167,7 +167,7 @@ final class Rounds {
         Limit limit = most.or(stop);
         long begun = System.nanoTime();
         RandomSearch.Found found = baseline.equals(Baseline.NONE)
-                ? turn.search.tell(from, limit, progress, STEPS_A_TURN)
+                ? turn.search.findClearest(from, limit, progress, STEPS_PER_TURN)
                 : turn.search.run(from, limit, progress, this::isNew);
         turn.nanos += System.nanoTime() - begun;
         throughput.at(ALL, done());

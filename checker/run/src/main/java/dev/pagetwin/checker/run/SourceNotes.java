@@ -12,9 +12,9 @@ final class SourceNotes {
     private SourceNotes() {}
 
     /** The C code involved in a failure, and the result without the patch. */
-    static List<String> story(Design compiled, Counterexample cex) {
+    static List<String> description(Design compiled, Counterexample cex) {
         List<Op> ops = cex.steps().stream().map(Counterexample.Step::op).toList();
-        return compiled instanceof SourceDesign files ? files.story(cex.bounds(), ops) : List.of();
+        return compiled instanceof SourceDesign files ? files.description(cex.bounds(), ops) : List.of();
     }
 
     /** The notes, followed by the functions of --source never called, unless a failure cut the run short. */

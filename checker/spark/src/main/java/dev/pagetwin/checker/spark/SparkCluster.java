@@ -31,7 +31,7 @@ final class SparkCluster implements Cluster {
     /** Matches the local engine, so that both report the same traces. */
     private static final int PARTITIONS = 64;
 
-    private static final int MOST_PARTITIONS = 1 << 12;
+    private static final int MAX_PARTITIONS = 1 << 12;
 
     private final JavaSparkContext spark;
     private final SparkSearch.Safety safety;
@@ -50,8 +50,8 @@ final class SparkCluster implements Cluster {
         int enough = local ? Math.min(2 * spark.defaultParallelism(), PARTITIONS) : PARTITIONS;
         this.shards = terms.shards() > 0 ? terms.shards() : enough;
         this.partitions = Math.max(PARTITIONS, Integer.highestOneBit(2 * shards - 1));
-        if (shards > MOST_PARTITIONS) {
-            throw new ClusterException("--shards: found " + shards + ", expected at most " + MOST_PARTITIONS);
+        if (shards > MAX_PARTITIONS) {
+            throw new ClusterException("--shards: found " + shards + ", expected at most " + MAX_PARTITIONS);
         }
     }
 

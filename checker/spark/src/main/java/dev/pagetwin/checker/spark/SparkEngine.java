@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Connects to Apache Spark for {@code --engine spark}. */
 public final class SparkEngine implements ClusterProvider {
-    private static final String USUAL = "local[2]";
+    private static final String DEFAULT = "local[2]";
     private static final String LOGS = "dev/pagetwin/checker/spark/log4j2.properties";
     private static final String LOG_FILE = "log4j2.configurationFile";
     private static final Pattern STANDALONE = Pattern.compile("spark://([^:,/]+):(\\d{1,5})");
@@ -91,7 +91,7 @@ public final class SparkEngine implements ClusterProvider {
         if (master != null) {
             conf.setMaster(master);
         }
-        conf.setIfMissing("spark.master", USUAL);
+        conf.setIfMissing("spark.master", DEFAULT);
         if (isLocal(conf.get("spark.master"))) {
             conf.setIfMissing("spark.driver.host", "127.0.0.1");
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1");

@@ -45,21 +45,21 @@ final class SparkSearch {
     }
 
     SearchResult run(ProgressListener observer) throws IOException {
-        SlicedSearch course = new SlicedSearch(order.source().model(), observer);
+        SlicedSearch search = new SlicedSearch(order.source().model(), observer);
         SliceWork work = Workers.borrow(order);
         JavaRDD<Slice> before = spark.parallelize(
                 IntStream.range(0, order.slices()).mapToObj(work::empty).toList(), order.slices());
-        JavaPairRDD<Long, long[]> parcels =
+        JavaPairRDD<Long, long[]> messages =
                 spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), 1);
-        Workers.giveBack(order, work);
+        Workers.release(order, work);
         try {
             do {
-                JavaRDD<Slice> next = level(before, parcels, course);
+                JavaRDD<Slice> next = level(before, messages, search);
                 before.unpersist(false);
                 before = next;
-                parcels = next.mapPartitionsToPair(new Tasks.Expand(order, course.depth()));
-            } while (course.hasMore());
-            return course.outcome(this::origin);
+                messages = next.mapPartitionsToPair(new Tasks.Expand(order, search.depth()));
+            } while (search.hasMore());
+            return search.outcome(this::origin);
         } finally {
             before.unpersist(false);
             links.forEach(level -> level.unpersist(false));
@@ -67,9 +67,9 @@ final class SparkSearch {
         }
     }
 
-    private JavaRDD<Slice> level(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> parcels, SlicedSearch course) {
+    private JavaRDD<Slice> level(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
         JavaRDD<Slice> next = before.zipPartitions(
-                        parcels.repartitionAndSortWithinPartitions(bySlice), new Tasks.Accept(order))
+                        messages.repartitionAndSortWithinPartitions(bySlice), new Tasks.Accept(order))
                 .persist(StorageLevel.MEMORY_AND_DISK());
         JavaRDD<byte[][]> origins = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         long begun = System.nanoTime();
@@ -90,7 +90,7 @@ final class SparkSearch {
             saveNanos = lastSave - begun;
         }
         links.add(origins);
-        course.take(summaries);
+        search.take(summaries);
         return next;
     }
 

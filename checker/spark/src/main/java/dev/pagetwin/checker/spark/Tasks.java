@@ -14,8 +14,8 @@ import scala.Tuple2;
 final class Tasks {
     private Tasks() {}
 
-    static Tuple2<Long, long[]> pair(ShuffleMessage parcel) {
-        return new Tuple2<>(parcel.address(), parcel.words());
+    static Tuple2<Long, long[]> pair(ShuffleMessage message) {
+        return new Tuple2<>(message.address(), message.words());
     }
 
     /** Expands a slice into shuffle messages, one chunk at a time. */
@@ -27,24 +27,24 @@ final class Tasks {
             SliceWork work = Workers.borrow(order);
             Slice slice = slices.next();
             SentKeys sent = Workers.takeSent(order, work, slice.number(), level);
-            Iterator<ShuffleMessage> parcels = work.expand(slice, level, sent);
+            Iterator<ShuffleMessage> messages = work.expand(slice, level, sent);
             return new Iterator<>() {
                 private boolean given;
 
                 @Override
                 public boolean hasNext() {
-                    boolean more = !given && parcels.hasNext();
+                    boolean more = !given && messages.hasNext();
                     if (!more && !given) {
                         given = true;
-                        Workers.giveBack(order, sent);
-                        Workers.giveBack(order, work);
+                        Workers.release(order, sent);
+                        Workers.release(order, work);
                     }
                     return more;
                 }
 
                 @Override
                 public Tuple2<Long, long[]> next() {
-                    return pair(parcels.next());
+                    return pair(messages.next());
                 }
             };
         }
@@ -70,7 +70,7 @@ final class Tasks {
                     return new ShuffleMessage(pair._1(), pair._2());
                 }
             });
-            Workers.giveBack(order, work);
+            Workers.release(order, work);
             return List.of(next).iterator();
         }
     }

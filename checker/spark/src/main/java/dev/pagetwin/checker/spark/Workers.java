@@ -43,7 +43,7 @@ final class Workers {
         return workers;
     }
 
-    /** Borrows a worker for exclusive use until {@code giveBack}. */
+    /** Borrows a worker for exclusive use until {@code release}. */
     static SliceWork borrow(Order order) {
         Workers workers = on(order);
         SliceWork one;
@@ -65,7 +65,7 @@ final class Workers {
         return known != null && known.fits(level) ? known : work.sent(slice);
     }
 
-    static synchronized void giveBack(Order order, SentKeys known) {
+    static synchronized void release(Order order, SentKeys known) {
         Workers workers = latest;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {
@@ -81,7 +81,7 @@ final class Workers {
         }
     }
 
-    static synchronized void giveBack(Order order, SliceWork one) {
+    static synchronized void release(Order order, SliceWork one) {
         Workers workers = latest;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {

@@ -176,7 +176,7 @@ final class AdiInC extends Adi {
 
     /** Reads the saved tags by running a restore and rolling it back. */
     @Override
-    public boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         if (mm < 0 || !isCovered(mm, va)) {
             return false;
         }
@@ -206,20 +206,20 @@ final class AdiInC extends Adi {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         for (int mm = 0; mm < env().geometry().mms(); mm++) {
             for (int i = 0; i < descriptors(); i++) {
                 long users = call("look", mm, i, 0);
                 long end = users == 0
                         ? -1
                         : Math.min(call("look", mm, i, 2), env().geometry().vas() - 1);
-                int away = 0;
+                int nonPresent = 0;
                 for (int va = users == 0 ? 0 : (int) call("look", mm, i, 1); va <= end; va++) {
                     long pte = env().pte(mm, Ids.vpn(va));
-                    away += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
+                    nonPresent += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
                 }
-                if (users > away) {
-                    tell.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + away
+                if (users > nonPresent) {
+                    report.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + nonPresent
                             + " swap or migration entries");
                 }
             }

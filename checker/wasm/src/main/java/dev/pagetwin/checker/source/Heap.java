@@ -116,7 +116,7 @@ final class Heap {
             int now = memory.readInt(from + i);
             if (now != bootWord(i)) {
                 out = room(out, at);
-                out[at++] = (long) i << 32 | reach(now) & 0xffffffffL;
+                out[at++] = (long) i << 32 | checks(now) & 0xffffffffL;
             }
         }
         out[0] = at - 1;
@@ -150,11 +150,11 @@ final class Heap {
 
     private int word(int grain, int i, int bytes) {
         int at = address(grain) + i;
-        return i + 4 <= bytes ? reach(memory.readInt(at)) : memory.readInt(at) & -1 >>> 8 * (i + 4 - bytes);
+        return i + 4 <= bytes ? checks(memory.readInt(at)) : memory.readInt(at) & -1 >>> 8 * (i + 4 - bytes);
     }
 
     /** Relocates a heap pointer to the address that it will have after {@link #load}. */
-    private int reach(int word) {
+    private int checks(int word) {
         int grain = grain(word);
         if (grain < 0 || size[grain] == 0) {
             return word;

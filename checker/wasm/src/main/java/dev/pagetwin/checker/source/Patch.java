@@ -65,13 +65,13 @@ public final class Patch {
                         file.toAbsolutePath().toString()))
                 .in(copies)
                 .run(copies, LIMIT);
-        if (!said.well()) {
+        if (!said.succeeded()) {
             throw new SourceException(file + ": does not apply to " + tree + ": "
                     + said.out()
                             .lines()
                             .filter(line -> line.contains("FAILED"))
                             .findFirst()
-                            .orElse(said.complaint()));
+                            .orElse(said.errorLine()));
         }
     }
 
@@ -80,7 +80,9 @@ public final class Patch {
         return List.copyOf(names);
     }
 
-    /** A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions. */
+    /**
+     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions.
+     */
     record Change(String name, Path copy, List<CFunction> functions) {}
 
     /** The source files in which more than comments and layout changed. */
@@ -117,7 +119,7 @@ public final class Patch {
     }
 
     /** The headers that the patch adds, and the files it adds in the same directories as these. */
-    List<Path> brought(List<Path> files) {
+    List<Path> addedFiles(List<Path> files) {
         return names.stream()
                 .filter(name -> !Files.exists(tree.resolve(name)))
                 .map(copies::resolve)

@@ -52,7 +52,7 @@ final class PerSlotStoreInC extends StoreInC {
             if (divergence != null) {
                 return divergence.failure() != FailureClass.CRASH;
             }
-            if (!store.isRecordsOnly()) {
+            if (!store.hasOnlySavedTags()) {
                 return false;
             }
         }
@@ -72,7 +72,7 @@ final class PerSlotStoreInC extends StoreInC {
         return records;
     }
 
-    private boolean isRecordsOnly() {
+    private boolean hasOnlySavedTags() {
         long[] kept = calls().state();
         calls().load(records());
         boolean same = Arrays.equals(kept, calls().state());
@@ -84,7 +84,7 @@ final class PerSlotStoreInC extends StoreInC {
     public long[] save() {
         long[] made = packed;
         if (made == null) {
-            if (!isRecordsOnly()) {
+            if (!hasOnlySavedTags()) {
                 throw new IllegalStateException(
                         "the C code has state besides each slot's saved tags; use --symmetry off");
             }

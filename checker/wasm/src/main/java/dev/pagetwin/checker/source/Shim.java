@@ -113,7 +113,7 @@ enum Shim {
     }
 
     /** Compiler defines that tell the export wrappers which functions exist, and with which signatures. */
-    static List<String> told(Map<String, String> functions) {
+    static List<String> defines(Map<String, String> functions) {
         List<String> options = new ArrayList<>();
         functions.forEach((name, head) -> {
             options.add("-DHAS_" + name);
@@ -123,7 +123,7 @@ enum Shim {
             if (head.startsWith("bool ")) {
                 options.add("-DRETURNS_" + name);
             }
-            if (takesOld(head)) {
+            if (hasOldPteArgument(head)) {
                 options.add("-DOLD_" + name);
             }
         });
@@ -136,7 +136,7 @@ enum Shim {
     }
 
     /** Whether the signature also takes the old PTE. */
-    static boolean takesOld(String head) {
+    static boolean hasOldPteArgument(String head) {
         return head.matches(".*pte_t \\w+, pte_t \\w+\\)");
     }
 }

@@ -211,7 +211,7 @@ final class SourceCompiler {
             objects.add(object);
         }
         Files.writeString(directory.resolve("pt/lines.c"), lines.counter(coverage.size()));
-        options.addAll(Shim.told(functions()));
+        options.addAll(Shim.defines(functions()));
         List<String> own = new ArrayList<>(shim.sources());
         own.add("lines.c");
         for (String name : own) {

@@ -38,7 +38,7 @@ public final class SourceDesign implements Design {
     private final List<SourceCompiler> all;
     private final @Nullable SourceDesign before;
     private final FunctionCoverage coverage;
-    private volatile @Nullable Boolean recordsOnly;
+    private volatile @Nullable Boolean savedTagsOnly;
 
     private SourceDesign(
             String name,
@@ -91,7 +91,7 @@ public final class SourceDesign implements Design {
                     old.isEmpty() ? null : of(old, List.of(root), directory.resolve("before"), null, List.of());
             List<Path> after =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
-            after.addAll(patch.brought(after));
+            after.addAll(patch.addedFiles(after));
             return of(after, List.of(copies, root), directory.resolve("after"), before, patch.changes());
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
@@ -180,7 +180,7 @@ public final class SourceDesign implements Design {
     }
 
     @Override
-    public boolean matters(Bounds bounds) {
+    public boolean isExercised(Bounds bounds) {
         return tags != null || adi != null || bounds.cont() > 1;
     }
 
@@ -191,15 +191,15 @@ public final class SourceDesign implements Design {
 
     /** Determined by a short random test before an exhaustive search. */
     @Override
-    public synchronized boolean keepsRecordsBySlot() {
-        Boolean known = recordsOnly;
+    public synchronized boolean savesTagsBySlot() {
+        Boolean known = savedTagsOnly;
         if (known == null) {
             SourceCompiler store = tags;
             known = adi == null
                     && (store == null
                             || !StoreInC.isIn(store)
                             || coverage.uncounted(() -> PerSlotStoreInC.fits(store)));
-            recordsOnly = known;
+            savedTagsOnly = known;
         }
         return known;
     }
@@ -228,7 +228,7 @@ public final class SourceDesign implements Design {
         if (!StoreInC.isIn(tags)) {
             return new PagesInC(tags);
         }
-        return Boolean.TRUE.equals(recordsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
+        return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
     }
 
     /** Names the functions that no run has called so far. */
@@ -242,7 +242,7 @@ public final class SourceDesign implements Design {
     }
 
     /** Explains a failing trace: the C lines involved, and the result without the patch. */
-    public List<String> story(Bounds bounds, List<Op> ops) {
+    public List<String> description(Bounds bounds, List<Op> ops) {
         List<String> lines = new ArrayList<>();
         for (SourceCompiler compiler : all) {
             lines.addAll(Trace.of(compiler, this, bounds, ops));

@@ -21,7 +21,7 @@ class StoreInC extends Mte {
     private @MonotonicNonNull TagCalls calls;
 
     /** Cache of each slot's saved tags, valid until the next call that may change them. */
-    private byte[] @Nullable [] owed = new byte[0][];
+    private byte[] @Nullable [] savedTagsCache = new byte[0][];
 
     private boolean[] known = new boolean[0];
 
@@ -42,8 +42,8 @@ class StoreInC extends Mte {
         TagCalls made = calls;
         if (made == null) {
             made = new TagCalls(code, env());
-            owed = new byte[env().geometry().slots()][];
-            known = new boolean[owed.length];
+            savedTagsCache = new byte[env().geometry().slots()][];
+            known = new boolean[savedTagsCache.length];
             calls = made;
         }
         return made;
@@ -95,7 +95,7 @@ class StoreInC extends Mte {
         change().call(
                         "invalidate_page",
                         env().geometry().swapDeviceOf(slot),
-                        env().geometry().placeOf(slot));
+                        env().geometry().offsetOnDevice(slot));
     }
 
     @Override
@@ -123,14 +123,14 @@ class StoreInC extends Mte {
     final byte @Nullable [] record(@SlotNo int slot) {
         TagCalls asked = calls();
         if (!known[slot]) {
-            owed[slot] = asked.owed(slot);
+            savedTagsCache[slot] = asked.peekSavedTags(slot);
             known[slot] = true;
         }
-        return owed[slot];
+        return savedTagsCache[slot];
     }
 
     @Override
-    public boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         byte[] record = record(slot);
         if (record != null) {
             NibbleTags.unpack(record, 0, out);
@@ -139,16 +139,16 @@ class StoreInC extends Mte {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
-            if (orphan(Ids.slot(slot))) {
-                tell.accept("saved tags of slot s" + slot + ", which is free");
+            if (hasLeakedTags(Ids.slot(slot))) {
+                report.accept("saved tags of slot s" + slot + ", which is free");
             }
         }
     }
 
     @Override
-    public boolean orphan(@SlotNo int slot) {
+    public boolean hasLeakedTags(@SlotNo int slot) {
         return env().slotFree(slot) && record(slot) != null;
     }
 

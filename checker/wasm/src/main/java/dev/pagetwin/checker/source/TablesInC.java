@@ -30,7 +30,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private static final int USER = 0x40000000 >> 12;
 
     private static final int PAGES = 3;
-    private static final IntConsumer CALM = va -> {};
+    private static final IntConsumer NO_RACE = va -> {};
 
     private final Sandbox.Export get;
     private final Sandbox.Export set;
@@ -40,7 +40,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     private final Sandbox.Export access;
     private final Sandbox.Export clean;
     private final Sandbox.Export age;
-    private IntConsumer hardware = CALM;
+    private IntConsumer hardware = NO_RACE;
 
     /** The imports that the Java host implements. */
     static Set<String> known() {
@@ -176,7 +176,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         try {
             clean.call(mm, va, count, flags);
         } finally {
-            hardware = CALM;
+            hardware = NO_RACE;
         }
         flushed(mm, va, count);
     }

@@ -127,7 +127,7 @@ final class TagCalls {
         this.copies = compiler.functions().containsKey("copy_highpage");
         String sync = compiler.functions().get("mte_sync_tags");
         this.syncs = sync != null;
-        this.syncRestores = sync != null && Shim.takesOld(sync);
+        this.syncRestores = sync != null && Shim.hasOldPteArgument(sync);
         this.packed = new byte[env.geometry().tagBytes()];
         this.source = new byte[packed.length];
         this.ghost = new byte[packed.length];
@@ -214,7 +214,7 @@ final class TagCalls {
     }
 
     private long entry(@SlotNo int at) {
-        return (long) env.geometry().swapDeviceOf(at) << 26 | env.geometry().placeOf(at);
+        return (long) env.geometry().swapDeviceOf(at) << 26 | env.geometry().offsetOnDevice(at);
     }
 
     private static PageFlag flag(int bit) {
@@ -391,12 +391,12 @@ final class TagCalls {
                 Hook.RESTORE,
                 "swap_restore",
                 env.geometry().swapDeviceOf(at),
-                env.geometry().placeOf(at),
+                env.geometry().offsetOnDevice(at),
                 pfn);
     }
 
     /** Reads the slot's saved tags, or null, without changing the C state. */
-    byte @Nullable [] owed(@SlotNo int at) {
+    byte @Nullable [] peekSavedTags(@SlotNo int at) {
         ghostHas = false;
         sandbox.inspect(() -> restore(at, SCRATCH, 1));
         heap.load(state);

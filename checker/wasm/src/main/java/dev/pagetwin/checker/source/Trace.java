@@ -15,8 +15,8 @@ import java.util.Random;
 
 /** Locates a bug by comparing the C lines run by the failing step with those run by passing steps of the same kind. */
 final class Trace {
-    private static final int WALKS = 12;
-    private static final int WALK = 40;
+    private static final int RANDOM_RUNS = 12;
+    private static final int STEPS_PER_RUN = 40;
 
     private final SourceCompiler compiler;
     private final Design design;
@@ -24,13 +24,13 @@ final class Trace {
     private final Class<?> kind;
 
     private final BitSet ran = new BitSet();
-    private final BitSet guilty = new BitSet();
+    private final BitSet suspect = new BitSet();
 
     /** The lines run by any passing step of this kind, and by all of them. */
     private final BitSet some = new BitSet();
 
     private final BitSet all = new BitSet();
-    private boolean well;
+    private boolean passing;
 
     private Trace(SourceCompiler compiler, Design design, Bounds bounds, Op last) {
         this.compiler = compiler;
@@ -49,7 +49,7 @@ final class Trace {
         compiler.trace(trace.ran);
         try {
             trace.run(ops);
-            trace.walk();
+            trace.runRandomTests();
         } finally {
             compiler.trace(null);
         }
@@ -59,56 +59,56 @@ final class Trace {
     private void run(List<Op> ops) {
         Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
         for (Op op : ops) {
-            if (isWell(twin, op)) {
-                learn(op);
+            if (passes(twin, op)) {
+                recordPassing(op);
             } else {
-                guilty.or(ran);
+                suspect.or(ran);
                 return;
             }
         }
     }
 
-    private boolean isWell(Twin twin, Op op) {
+    private boolean passes(Twin twin, Op op) {
         ran.clear();
         Divergence divergence = twin.step(op);
         return divergence == null;
     }
 
-    private void learn(Op op) {
+    private void recordPassing(Op op) {
         if (kind.isInstance(op) && !ran.isEmpty()) {
             some.or(ran);
-            if (well) {
+            if (passing) {
                 all.and(ran);
             } else {
                 all.or(ran);
             }
-            well = true;
+            passing = true;
         }
     }
 
     /** Collects coverage of passing steps from short random tests. */
-    private void walk() {
+    private void runRandomTests() {
         Random random = new Random(1);
-        for (int walk = 0; walk < WALKS; walk++) {
+        for (int runRandomTests = 0; runRandomTests < RANDOM_RUNS; runRandomTests++) {
             Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
-            for (int i = 0; i < WALK; i++) {
+            for (int i = 0; i < STEPS_PER_RUN; i++) {
                 List<Op> enabled = Ops.enabled(twin.machine());
                 Op op = enabled.get(random.nextInt(enabled.size()));
-                if (!isWell(twin, op)) {
+                if (!passes(twin, op)) {
                     break;
                 }
-                learn(op);
+                recordPassing(op);
             }
         }
     }
 
     private List<String> lines(int step) {
-        BitSet only = (BitSet) guilty.clone();
+        BitSet only = (BitSet) suspect.clone();
         only.andNot(some);
         BitSet missing = (BitSet) all.clone();
-        missing.andNot(guilty);
+        missing.andNot(suspect);
         List<String> lines = new ArrayList<>();
-        add(lines, "C that ran at step " + step + (well ? ", but in no passing step of this kind" : ""), only);
+        add(lines, "C that ran at step " + step + (passing ? ", but in no passing step of this kind" : ""), only);
         add(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
         return lines;
     }

@@ -38,7 +38,7 @@ public record Clang(Path clang, Path linker) {
     static boolean isSupported(Path clang) {
         Subprocess.Result result = new Subprocess(List.of(clang.toString(), "-dumpversion"))
                 .run(Path.of(System.getProperty("java.io.tmpdir")), LIMIT);
-        return result.well() && result.out().strip().matches("(19|[2-9]\\d)\\..*");
+        return result.succeeded() && result.out().strip().matches("(19|[2-9]\\d)\\..*");
     }
 
     /**
@@ -122,9 +122,9 @@ public record Clang(Path clang, Path linker) {
         command.addAll(options);
         Subprocess.Result said = new Subprocess(command)
                 .run(Path.of(String.valueOf(made.toAbsolutePath().getParent())), LIMIT);
-        if (!said.well()) {
+        if (!said.succeeded()) {
             List<String> lines = said.err().lines().toList();
-            throw new SourceException(lines.isEmpty() ? List.of(program + ": " + said.complaint()) : lines);
+            throw new SourceException(lines.isEmpty() ? List.of(program + ": " + said.errorLine()) : lines);
         }
     }
 }

@@ -84,19 +84,19 @@ public final class LineProbes {
         StringBuilder marked = new StringBuilder(HEAD);
         String number = "";
         int now = 0;
-        int due = -1;
+        int pendingLine = -1;
         for (String line : assembly.split("\n", -1)) {
             Matcher file = FILE.matcher(line);
             Matcher loc = LINE.matcher(line);
-            if (file.matches() && isThat(source, file)) {
+            if (file.matches() && isSameFile(source, file)) {
                 number = String.valueOf(file.group(1));
             } else if (loc.matches() && number.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
                 int next = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
-                due = next == now ? due : next;
+                pendingLine = next == now ? pendingLine : next;
                 now = next;
-            } else if (due >= 0 && INSTRUCTION.matcher(line).matches()) {
-                marked.append(call(due));
-                due = -1;
+            } else if (pendingLine >= 0 && INSTRUCTION.matcher(line).matches()) {
+                marked.append(call(pendingLine));
+                pendingLine = -1;
             }
             marked.append(line).append('\n');
             if (LOOP.matcher(line).matches()) {
@@ -104,14 +104,14 @@ public final class LineProbes {
             }
             if (line.equals("\tend_function")) {
                 now = 0;
-                due = -1;
+                pendingLine = -1;
             }
         }
         return marked.toString();
     }
 
     /** clang may split a path into directory and file name at any separator. */
-    private static boolean isThat(Path source, Matcher file) {
+    private static boolean isSameFile(Path source, Matcher file) {
         Path named = Path.of(String.valueOf(file.group(2))).resolve(String.valueOf(file.group(3)));
         return named.normalize().equals(source.toAbsolutePath().normalize());
     }

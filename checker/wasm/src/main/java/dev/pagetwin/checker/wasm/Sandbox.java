@@ -115,10 +115,10 @@ public final class Sandbox {
                 long[] result = function.apply(arguments);
                 return result == null || result.length == 0 ? 0 : result[0];
             } catch (WasmEngineException | Trap e) {
-                throw told(e);
+                throw toTrap(e);
             } catch (Unsupported e) {
                 throw new Unsupported(List.of(
-                        String.valueOf(told(e).getMessage()),
+                        String.valueOf(toTrap(e).getMessage()),
                         "INCONCLUSIVE: this is a limit of pagetwin's stubs, and may be valid in the kernel"));
             } finally {
                 if (steps != 0) {
@@ -179,7 +179,7 @@ public final class Sandbox {
         }
     }
 
-    private Trap told(RuntimeException e) {
+    private Trap toTrap(RuntimeException e) {
         if (stackPointer != null) {
             stackPointer.setValue(stack);
         }

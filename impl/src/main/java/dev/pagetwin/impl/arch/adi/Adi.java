@@ -123,7 +123,7 @@ public class Adi implements ArchHooks {
     }
 
     @Override
-    public boolean savesEntry(long oldPte, @PfnNo int pfn) {
+    public boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return PteCodec.isTagged(oldPte);
     }
 
@@ -201,7 +201,7 @@ public class Adi implements ArchHooks {
     // ---- checker queries
 
     @Override
-    public boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         int descriptor = mm < 0 ? -1 : stores[mm].covering(va);
         if (descriptor < 0) {
             return false;
@@ -214,17 +214,17 @@ public class Adi implements ArchHooks {
      * Reports descriptors with more users than swap and migration entries in their range: the excess is never dropped.
      */
     @Override
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         for (int mm = 0; mm < stores.length; mm++) {
             for (int i = 0; i < stores[mm].descriptors(); i++) {
-                int away = 0;
+                int nonPresent = 0;
                 for (int va = stores[mm].start(i); va <= stores[mm].end(i); va++) {
                     long pte = env().pte(mm, Ids.vpn(va));
-                    away += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
+                    nonPresent += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
                 }
-                if (stores[mm].users(i) > away) {
-                    tell.accept("descriptor " + i + " of mm " + mm + ": " + stores[mm].users(i) + " users for " + away
-                            + " swap or migration entries");
+                if (stores[mm].users(i) > nonPresent) {
+                    report.accept("descriptor " + i + " of mm " + mm + ": " + stores[mm].users(i) + " users for "
+                            + nonPresent + " swap or migration entries");
                 }
             }
         }

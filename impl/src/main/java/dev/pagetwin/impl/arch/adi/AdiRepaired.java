@@ -83,7 +83,7 @@ public class AdiRepaired extends Adi {
     @Override
     public void movePte(int mm, @VpnNo int from, @VpnNo int to, long pte) {
         if (PteCodec.isSwap(pte)) {
-            copyRecord(mm, from, mm, to);
+            copySavedTags(mm, from, mm, to);
             drop(mm, from);
         }
     }
@@ -91,11 +91,11 @@ public class AdiRepaired extends Adi {
     @Override
     public void copyPte(int mm, int child, @VpnNo int va, long pte) {
         if (PteCodec.isSwap(pte)) {
-            copyRecord(mm, va, child, va);
+            copySavedTags(mm, va, child, va);
         }
     }
 
-    private void copyRecord(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
+    private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).covering(from);
         if (descriptor >= 0) {
             int copy = store(toMm).claim(to, to);
@@ -142,7 +142,7 @@ public class AdiRepaired extends Adi {
     }
 
     @Override
-    public boolean dueFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
+    public boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
         byte[] packed = file.get(offset);
         if (packed != null) {
             NibbleTags.unpack(packed, 0, tagsOut);
@@ -151,11 +151,11 @@ public class AdiRepaired extends Adi {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {
-        super.orphans(tell);
+    public void leakedTags(Consumer<String> report) {
+        super.leakedTags(report);
         for (int offset = 0; offset < env().geometry().offsets(); offset++) {
             if (file.get(offset) != null && !env().fileSwapped(offset)) {
-                tell.accept("saved tags of offset o" + offset + ", which is not in swap");
+                report.accept("saved tags of offset o" + offset + ", which is not in swap");
             }
         }
     }

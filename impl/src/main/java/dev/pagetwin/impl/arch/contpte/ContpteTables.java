@@ -104,7 +104,7 @@ public class ContpteTables extends PageTables {
         long start = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
         long word = cont ? PteCodec.withCont(start) : start;
         boolean young = keepsYoung(mm, first);
-        boolean dirty = takeAll(mm, first);
+        boolean dirty = clearBlock(mm, first);
         flushBlock(mm, first);
         for (int i = 0; i < block; i++) {
             long one = PteCodec.advance(word, i);
@@ -135,7 +135,7 @@ public class ContpteTables extends PageTables {
     }
 
     /** Clears the contpte block. Returns whether any PTE was dirty. */
-    protected boolean takeAll(int mm, int first) {
+    protected boolean clearBlock(int mm, int first) {
         boolean dirty = false;
         for (int i = first; i < first + block; i++) {
             dirty |= PteCodec.isDirty(word(mm, i));
@@ -213,7 +213,7 @@ public class ContpteTables extends PageTables {
         for (int i = first(va); i < first(va) + block; i++) {
             long word = word(mm, i);
             boolean same = PteCodec.prot(word) == PteCodec.prot(pte)
-                    && PteCodec.lets(word) == PteCodec.lets(pte)
+                    && PteCodec.permits(word) == PteCodec.permits(pte)
                     && (PteCodec.isDirty(word) || !PteCodec.isDirty(pte))
                     && (PteCodec.isYoung(word) || !PteCodec.isYoung(pte));
             if (!same) {
@@ -357,7 +357,7 @@ public class ContpteTables extends PageTables {
     }
 
     @Override
-    public void becomeHuge(int mm, @VpnNo int va, int count) {
+    public void onPmdMapped(int mm, @VpnNo int va, int count) {
         for (int i = va; i < va + count; i++) {
             words()[at(mm, i)] = PteCodec.withoutCont(word(mm, i));
         }

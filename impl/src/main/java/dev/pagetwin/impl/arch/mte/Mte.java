@@ -30,10 +30,10 @@ public abstract class Mte implements ArchHooks {
     }
 
     @Override
-    @Guarantee.By({Guarantee.PREPARE_MAKES_FIRST_TAGS, Guarantee.READ_ONLY_RESTORES})
+    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     public void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
         if (zeroTags) {
-            firstTags(pfn);
+            initTags(pfn);
         }
     }
 
@@ -44,15 +44,15 @@ public abstract class Mte implements ArchHooks {
     }
 
     @Override
-    @Guarantee.By(Guarantee.SET_MAKES_FIRST_TAGS)
+    @Guarantee.By(Guarantee.SET_INITS_TAGS)
     public void setPte(int mm, @VpnNo int va, long newPte) {
         if (PteCodec.exposesTags(newPte)) {
-            firstTags(PteCodec.pfn(newPte));
+            initTags(PteCodec.pfn(newPte));
         }
     }
 
     @Override
-    @Guarantee.By({Guarantee.PREPARE_MAKES_FIRST_TAGS, Guarantee.READ_ONLY_RESTORES})
+    @Guarantee.By({Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
     public void clearTags(@PfnNo int pfn) {
         if (env().tryTagLock(pfn)) {
             env().zeroTags(pfn);
@@ -63,8 +63,8 @@ public abstract class Mte implements ArchHooks {
      * {@code mte_sync_tags}: zeroes an untagged page's tags, unless {@link #clearTags} already did, and sets
      * {@code PG_mte_tagged}.
      */
-    @Guarantee.By({Guarantee.SET_MAKES_FIRST_TAGS, Guarantee.PREPARE_MAKES_FIRST_TAGS, Guarantee.READ_ONLY_RESTORES})
-    protected void firstTags(@PfnNo int pfn) {
+    @Guarantee.By({Guarantee.SET_INITS_TAGS, Guarantee.PREPARE_INITS_TAGS, Guarantee.READ_ONLY_RESTORES})
+    protected void initTags(@PfnNo int pfn) {
         if (!env().tagged(pfn)) {
             clearTags(pfn);
             env().setTagged(pfn);

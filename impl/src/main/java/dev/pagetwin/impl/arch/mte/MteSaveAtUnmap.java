@@ -44,7 +44,7 @@ public class MteSaveAtUnmap extends MteSwapTags {
     }
 
     @Override
-    public boolean savesEntry(long oldPte, @PfnNo int pfn) {
+    public boolean savesForPte(long oldPte, @PfnNo int pfn) {
         return !scrub || PteCodec.isTagged(oldPte);
     }
 

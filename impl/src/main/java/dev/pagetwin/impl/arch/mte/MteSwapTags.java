@@ -96,10 +96,10 @@ public class MteSwapTags extends Mte {
     }
 
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
-    @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     protected long key(@SlotNo int slot) {
         return (long) env().geometry().swapDeviceOf(slot) << TYPE_SHIFT
-                | env().geometry().placeOf(slot);
+                | env().geometry().offsetOnDevice(slot);
     }
 
     /** The slot's saved tags, or null. The next call reuses the buffer. May sleep if the store is file-backed. */
@@ -131,7 +131,7 @@ public class MteSwapTags extends Mte {
     // ---- restore
 
     @Override
-    @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         if (records().get(key(slot), found)) {
             restore(slot, pfn, found);
@@ -153,15 +153,15 @@ public class MteSwapTags extends Mte {
 
     /** Stops at the end of the swap device, since keys are not consecutive across devices. */
     @Override
-    @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
-    public int slotsWithout(@SlotNo int slot) {
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
+    public int untaggedSlots(@SlotNo int slot) {
         Geometry geometry = env().geometry();
-        int left = geometry.slotsPerDevice() - geometry.placeOf(slot);
+        int left = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
         return Math.min(left, records().absent(key(slot)));
     }
 
     @Override
-    @Guarantee.By(Guarantee.KNOWS_SLOTS_WITHOUT)
+    @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapInvalidatePage(@SlotNo int slot) {
         erase(slot);
     }
@@ -178,7 +178,7 @@ public class MteSwapTags extends Mte {
     // ---- checker queries
 
     @Override
-    public boolean dueTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
         byte[] record = record(slot);
         if (record == null) {
             return false;
@@ -188,16 +188,16 @@ public class MteSwapTags extends Mte {
     }
 
     @Override
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
-            if (orphan(Ids.slot(slot))) {
-                tell.accept("saved tags of slot s" + slot + ", which is free");
+            if (hasLeakedTags(Ids.slot(slot))) {
+                report.accept("saved tags of slot s" + slot + ", which is free");
             }
         }
     }
 
     @Override
-    public boolean orphan(@SlotNo int slot) {
+    public boolean hasLeakedTags(@SlotNo int slot) {
         return env().slotFree(slot) && record(slot) != null;
     }
 
@@ -214,7 +214,7 @@ public class MteSwapTags extends Mte {
         if (records().size() == 0) {
             return NOTHING;
         }
-        int words = wordsOfRecord();
+        int words = wordsPerPage();
         long[] saved = new long[env().geometry().slots() * (1 + words)];
         int at = 0;
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
@@ -232,7 +232,7 @@ public class MteSwapTags extends Mte {
 
     @Override
     public void load(long[] saved) {
-        int words = wordsOfRecord();
+        int words = wordsPerPage();
         if (records().size() > 0) {
             records().clear();
             Arrays.fill(countByDevice, 0);
@@ -246,7 +246,7 @@ public class MteSwapTags extends Mte {
         }
     }
 
-    private int wordsOfRecord() {
+    private int wordsPerPage() {
         return (env().geometry().tagBytes() + 7) >> 3;
     }
 }

@@ -23,7 +23,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *   <tr><th>state</th><th>users</th><th>claimed</th><th>frames</th><th>leaves by</th></tr>
  *   <tr><td>data, free</td><td>0</td><td>no</td><td>free</td><td>allocation, {@link #claim}, {@link #take}</td></tr>
  *   <tr><td>data, used</td><td>0</td><td>no</td><td>some allocated</td><td>free, {@link #claim}</td></tr>
- *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, and no new ones</td><td>{@link #take}, {@link #giveUp}</td></tr>
+ *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, and no new ones</td><td>{@link #take}, {@link #abort}</td></tr>
  *   <tr><td>tags</td><td>1 or more</td><td>either</td><td>free</td><td>{@link #free} of the last user</td></tr>
  * </table> Blocks that already hold tags are claimed too, so that they cannot be released during the reservation.
  */
@@ -122,7 +122,7 @@ public class TagStorage {
     }
 
     /** Whether the frame is unavailable for data because it is reserved, or being reserved, for tags. */
-    public boolean withheld(@PfnNo int frame, boolean anyTaggedVma) {
+    public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
         if (!isStorage(frame)) {
             return false;
         }
@@ -160,7 +160,7 @@ public class TagStorage {
     /** A callback for each tag storage block of a page range. */
     protected interface Visitor {
         /** Returns false to stop. */
-        boolean visit(@PfnNo int block, int usersMore);
+        boolean visit(@PfnNo int block, int addedUsers);
     }
 
     /**
@@ -199,7 +199,7 @@ public class TagStorage {
 
     /** An update to one tag storage block. */
     private interface BlockChange {
-        void of(@PfnNo int block, int usersMore);
+        void of(@PfnNo int block, int addedUsers);
     }
 
     /** Whether no frame of a block holds data. */
@@ -217,7 +217,7 @@ public class TagStorage {
     // ---- reserve
 
     /** {@code reserve_tag_storage} for a new folio, if possible without blocking. */
-    public void reserveAtOnce(@PfnNo int head) {
+    public void tryReserve(@PfnNo int head) {
         int pages = frames.pages(head);
         if (managed() && policy != Claim.ALWAYS && visit(head, pages, (block, more) -> ready(block))) {
             each(head, pages, this::take);
@@ -269,7 +269,7 @@ public class TagStorage {
     }
 
     /** Aborts a reservation. Blocks without users become available for data. */
-    public void giveUp(@PfnNo int pfn) {
+    public void abort(@PfnNo int pfn) {
         each(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, false));
     }
 
@@ -391,11 +391,11 @@ public class TagStorage {
     // ---- checker queries
 
     /** Describes each leak: tags saved for a page that is free or has tag storage. */
-    public void orphans(Consumer<String> tell) {
+    public void leakedTags(Consumer<String> report) {
         for (int i : parked.keySet().toSortedArray()) {
             if (frames.free(Ids.pfn(i)) || hasStorage(Ids.pfn(i))) {
                 String why = frames.free(Ids.pfn(i)) ? "is free" : "has tag storage";
-                tell.accept("the saved tags of page p" + i + ", which " + why);
+                report.accept("the saved tags of page p" + i + ", which " + why);
             }
         }
     }

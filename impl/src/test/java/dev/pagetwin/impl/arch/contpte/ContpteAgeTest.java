@@ -93,7 +93,7 @@ class ContpteAgeTest {
         old();
         ok(k.age.touch(0, 1));
         ok(k.mprotect.mprotect(0, 0, 1, Prot.RO, true));
-        ok(k.mprotect.entry(0));
+        ok(k.mprotect.changePte(0));
         assertThat(raw()).isEqualTo("-y-yc-c-");
     }
 
@@ -101,11 +101,11 @@ class ContpteAgeTest {
     void aBlockIsFoldedThoughItsEntriesDifferInAge() {
         old();
         ok(k.mprotect.mprotect(0, 0, 2, Prot.RO, true));
-        ok(k.mprotect.entry(0));
+        ok(k.mprotect.changePte(0));
         assertThat(raw()).isEqualTo("----c-c-");
         ok(k.age.touch(0, 0));
         assertThat(raw()).isEqualTo("-y--c-c-");
-        ok(k.mprotect.entry(0));
+        ok(k.mprotect.changePte(0));
         assertThat(raw()).isEqualTo("cycyc-c-");
     }
 

@@ -66,7 +66,7 @@ class TagLifeCycleTest {
     }
 
     private static boolean hasRecord(Kernel k, int slot) {
-        return k.view().dueTags(-1, -1, slot, new byte[SMALL.granules()]);
+        return k.view().expectedTags(-1, -1, slot, new byte[SMALL.granules()]);
     }
 
     // ---- out and in
@@ -104,7 +104,7 @@ class TagLifeCycleTest {
         Kernel k = tagged(store.get(), DIRECT);
         swapOut(k, 0, 0);
         ok(k.fork.fork(0, 1));
-        ok(k.fork.entry(0, false));
+        ok(k.fork.copyPte(0, false));
         assertThat(k.view().users(0)).isEqualTo(2);
         swapIn(k, 0, 1, false);
         assertThat(hasRecord(k, 0)).isTrue();
@@ -132,7 +132,7 @@ class TagLifeCycleTest {
         swapOut(k, 0, 0);
         swapIn(k, 0, 1, false);
         ok(k.freeSwap.freeSwap(1));
-        assertThat(k.view().slotState(0)).isEqualTo(SlotState.RETURNING);
+        assertThat(k.view().slotState(0)).isEqualTo(SlotState.IN_SLOT_CACHE);
         assertThat(hasRecord(k, 0)).isTrue();
         ok(k.flushSlot.flushSlot(0));
         assertThat(k.view().slotState(0)).isEqualTo(SlotState.FREE);
@@ -245,7 +245,7 @@ class TagLifeCycleTest {
     void aCopyHasTheTagsOfItsOriginal() {
         Kernel k = tagged(new MteSwapTags(), DIRECT);
         ok(k.fork.fork(0, 1));
-        ok(k.fork.entry(0, false));
+        ok(k.fork.copyPte(0, false));
         ok(k.cow.copy(1, 0, 1, false));
         ok(k.cow.map(1));
         ok(k.stg.stg(1, 0, 2, 5));
@@ -270,11 +270,11 @@ class TagLifeCycleTest {
         ok(k.mmap.mmap(0, 0, 1, Prot.RW, false));
         ok(k.fault.fault(0, 0, true, 0));
         ok(k.mprotect.mprotect(0, 0, 1, Prot.RW, true));
-        assertThat(k.mprotect.entry(0)).isEqualTo(ResultCode.rejected(Rejection.TAGS_NOT_CLEARED));
+        assertThat(k.mprotect.changePte(0)).isEqualTo(ResultCode.rejected(Rejection.TAGS_NOT_CLEARED));
         ok(k.mprotect.clearTags(0));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.LOCKED);
         assertThat(k.store.store(0, 0, 1)).isEqualTo(ResultCode.rejected(Rejection.PTE_LOCKED));
-        ok(k.mprotect.entry(0));
+        ok(k.mprotect.changePte(0));
         assertThat(k.view().tagState(0)).isEqualTo(TagState.TAGGED);
         reads(k, 0, 0, 0);
     }
@@ -290,9 +290,9 @@ class TagLifeCycleTest {
             swapOut(k, 0, slot);
             swapIn(k, 0, 0, true);
         }
-        List<String> orphans = new ArrayList<>();
-        k.view().orphans(orphans::add);
-        assertThat(orphans)
+        List<String> leakedTags = new ArrayList<>();
+        k.view().leakedTags(leakedTags::add);
+        assertThat(leakedTags)
                 .containsExactly("saved tags of slot s0, which is free", "saved tags of slot s1, which is free");
     }
 }

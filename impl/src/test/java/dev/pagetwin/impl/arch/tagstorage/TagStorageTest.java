@@ -93,7 +93,7 @@ class TagStorageTest {
             return claiming >= 0 && pages(claiming).anyMatch(page -> block(page) == block);
         }
 
-        private boolean withheld(int frame) {
+        private boolean unavailableForData(int frame) {
             int block = around(frame);
             return block >= 0 && (claimed(block) || !users(block).isEmpty());
         }
@@ -125,7 +125,7 @@ class TagStorageTest {
             if (end > geometry.frames()
                     || IntStream.range(head, end)
                             .anyMatch(i -> !frames.free(Ids.pfn(i))
-                                    || storage.withheld(Ids.pfn(i), false)
+                                    || storage.unavailableForData(Ids.pfn(i), false)
                                     || tagged && block(i) < 0)) {
                 return;
             }
@@ -135,7 +135,7 @@ class TagStorageTest {
                     .map(this::block)
                     .allMatch(block -> block >= 0 && (!users(block).isEmpty() || !claimed(block) && empty(block)));
             if (tagged) {
-                storage.reserveAtOnce(Ids.pfn(head));
+                storage.tryReserve(Ids.pfn(head));
                 IntStream.range(head, ready ? end : head).forEach(reserved::add);
             }
         }
@@ -193,7 +193,7 @@ class TagStorageTest {
                 pages(claiming).forEach(reserved::add);
                 claiming = -1;
             } else if (claiming >= 0) {
-                storage.giveUp(Ids.pfn(claiming));
+                storage.abort(Ids.pfn(claiming));
                 claiming = -1;
             }
         }
@@ -207,9 +207,9 @@ class TagStorageTest {
                 assertThat(storage.hasStorage(Ids.pfn(i))).isEqualTo(reserved.contains(i));
                 assertThat(storage.taggable(Ids.pfn(i))).isEqualTo(block(i) >= 0);
                 assertThat(storage.around(Ids.pfn(i))).isEqualTo(around(i) < 0 ? Ids.NO_PFN : around(i));
-                assertThat(storage.withheld(Ids.pfn(i), false))
+                assertThat(storage.unavailableForData(Ids.pfn(i), false))
                         .as("frame %d withheld", i)
-                        .isEqualTo(withheld(i));
+                        .isEqualTo(unavailableForData(i));
                 if (around(i) == i) {
                     assertThat(storage.users(Ids.pfn(i))).as("block %d", i).isEqualTo(users(i).size());
                     assertThat(storage.empty(Ids.pfn(i))).isEqualTo(empty(i));
@@ -240,7 +240,7 @@ class TagStorageTest {
         allocate(frames, 0);
         allocate(frames, 1);
         allocate(frames, 4);
-        one.reserveAtOnce(Ids.pfn(0));
+        one.tryReserve(Ids.pfn(0));
         one.claim(Ids.pfn(4));
         one.park(Ids.pfn(1), new byte[] {0x35, 4});
         Snapshot before = save(one, frames);
@@ -301,7 +301,7 @@ class TagStorageTest {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 2);
         storage.park(Ids.pfn(2), new byte[] {1, 1});
-        storage.orphans(orphan -> assertThat(orphan).isNull());
+        storage.leakedTags(hasLeakedTags -> assertThat(hasLeakedTags).isNull());
         storage.free(Ids.pfn(2), 1);
         assertThat(storage.isParked(Ids.pfn(2))).isFalse();
     }
@@ -310,9 +310,9 @@ class TagStorageTest {
     void parkedTagsOfAFreePageAreOrphans() {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
         storage.park(Ids.pfn(3), new byte[] {1, 1});
-        List<String> orphans = new ArrayList<>();
-        storage.orphans(orphans::add);
-        assertThat(orphans).containsExactly("the saved tags of page p3, which is free");
+        List<String> leakedTags = new ArrayList<>();
+        storage.leakedTags(leakedTags::add);
+        assertThat(leakedTags).containsExactly("the saved tags of page p3, which is free");
     }
 
     // ---- policies
@@ -322,19 +322,19 @@ class TagStorageTest {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ALWAYS, frames);
         allocate(frames, 0);
-        storage.reserveAtOnce(Ids.pfn(0));
+        storage.tryReserve(Ids.pfn(0));
         assertThat(frames.reserved(Ids.pfn(0))).isFalse();
         assertThat(storage.hasStorage(Ids.pfn(0))).isTrue();
         assertThat(storage.users(Ids.pfn(8))).isZero();
-        assertThat(storage.withheld(Ids.pfn(8), false)).isTrue();
-        assertThat(storage.withheld(Ids.pfn(10), false)).isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(8), false)).isTrue();
+        assertThat(storage.unavailableForData(Ids.pfn(10), false)).isFalse();
     }
 
     @Test
     void allStorageIsWithheldWhileThereIsATaggedVma() {
         TagStorage storage = storage(PLAIN, Claim.WHEN_TAGGED, new Frames(PLAIN));
-        assertThat(storage.withheld(Ids.pfn(8), false)).isFalse();
-        assertThat(storage.withheld(Ids.pfn(8), true)).isTrue();
+        assertThat(storage.unavailableForData(Ids.pfn(8), false)).isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(8), true)).isTrue();
     }
 
     @Test
@@ -343,7 +343,7 @@ class TagStorageTest {
         TagStorage storage = storage(none, Claim.ON_DEMAND, new Frames(none));
         assertThat(storage.managed()).isFalse();
         assertThat(storage.hasStorage(Ids.pfn(3))).isTrue();
-        assertThat(storage.withheld(Ids.pfn(3), true)).isFalse();
+        assertThat(storage.unavailableForData(Ids.pfn(3), true)).isFalse();
         assertThat(storage.wanted(Ids.pfn(3))).isFalse();
     }
 
@@ -357,8 +357,8 @@ class TagStorageTest {
         storage.setListener(listener(heard));
         allocate(frames, 0);
         allocate(frames, 1);
-        storage.reserveAtOnce(Ids.pfn(0));
-        storage.reserveAtOnce(Ids.pfn(1));
+        storage.tryReserve(Ids.pfn(0));
+        storage.tryReserve(Ids.pfn(1));
         assertThat(heard).as("for the first user only").containsExactly("data 8", "taken 8");
         heard.clear();
         storage.free(Ids.pfn(1), 1);
@@ -434,7 +434,7 @@ class TagStorageTest {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, frames);
         List<String> heard = new ArrayList<>();
         allocate(frames, 0);
-        storage.reserveAtOnce(Ids.pfn(0));
+        storage.tryReserve(Ids.pfn(0));
         frames.setListener(listener(heard));
         frames.zeroTags(Ids.pfn(0));
         assertThat(heard).isEmpty();

@@ -33,7 +33,7 @@ public final class RunTarget implements Target {
         full.coverage().counted("fork", 40, 10, Map.of(Rejection.NO_SUCH_MM, 10L));
         full.coverage().judged("NoLostTags", 5);
         full.coverage().changed(BlockChange.values()[0], 1);
-        full.coverage().overlaps().add(0, 0, 2);
+        full.coverage().races().add(0, 0, 2);
         byte[] begun = "{\"format\":\"pagetwin long run 1\"}".getBytes(StandardCharsets.UTF_8);
         return List.of(bytes(empty), bytes(full), begun);
     }

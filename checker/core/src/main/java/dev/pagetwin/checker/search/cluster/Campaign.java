@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the order of the runs. The first diverging run in that order ends the campaign.
  */
 public final class Campaign {
-    private static final int RUNS_OF_A_SHARD = 1024;
+    private static final int RUNS_PER_SHARD = 1024;
 
     private final Cluster cluster;
     private final DesignName design;
@@ -60,7 +60,7 @@ public final class Campaign {
     public @Nullable Stopped steps(long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress)
             throws IOException {
         List<Run> plan = plan(all, turn);
-        int wave = Math.max(1, cluster.shards()) * RUNS_OF_A_SHARD;
+        int wave = Math.max(1, cluster.shards()) * RUNS_PER_SHARD;
         for (int from = 0; from < plan.size(); from += wave) {
             Run last = wave(plan.subList(from, Math.min(from + wave, plan.size())));
             progress.at("all presets", coverage().steps(), all);

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class ShardedHunt {
     private static final int FIRST_RUNS = 32;
-    private static final int MOST_RUNS = 4096;
+    private static final int MAX_RUNS = 4096;
 
     private final Cluster cluster;
     private final long seed;
@@ -53,7 +53,7 @@ public final class ShardedHunt {
                 }
             }
             progress.at(preset.name(), steps, most);
-            runs = Math.min(2 * runs, MOST_RUNS);
+            runs = Math.min(2 * runs, MAX_RUNS);
         }
         return new Hunt(seed).caught(bug, compare, preset, steps, null);
     }

@@ -28,28 +28,28 @@ final class CoverageJson {
                 operations.add(name, counts(counts));
             }
         });
-        JsonObject premises = new JsonObject();
-        coverage.premises().forEach((name, n) -> {
+        JsonObject preconditions = new JsonObject();
+        coverage.preconditions().forEach((name, n) -> {
             if (n > 0) {
-                premises.addProperty(name, n);
+                preconditions.addProperty(name, n);
             }
         });
         JsonObject blocks = new JsonObject();
         coverage.blocks().forEach((change, n) -> blocks.addProperty(change.text(), n));
-        JsonObject overlaps = new JsonObject();
+        JsonObject races = new JsonObject();
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             JsonObject row = new JsonObject();
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                if (coverage.overlaps().taken(i, j) > 0) {
-                    row.addProperty(Ops.KINDS.get(j).name(), coverage.overlaps().taken(i, j));
+                if (coverage.races().taken(i, j) > 0) {
+                    row.addProperty(Ops.KINDS.get(j).name(), coverage.races().taken(i, j));
                 }
             }
-            overlaps.add(InFlight.ALL.get(i).name(), row);
+            races.add(InFlight.ALL.get(i).name(), row);
         }
         json.add("operations", operations);
-        json.add("premises", premises);
+        json.add("preconditions", preconditions);
         json.add("blocks", blocks);
-        json.add("overlaps", overlaps);
+        json.add("races", races);
         return json;
     }
 
@@ -85,12 +85,13 @@ final class CoverageJson {
                     operation.getValue().at(FAILED).count(),
                     rejected);
         }
-        for (Map.Entry<String, JsonPart> premise : json.at("premises").parts().entrySet()) {
-            known(coverage.premises().containsKey(premise.getKey()), premise.getValue(), "a property");
-            coverage.judged(premise.getKey(), premise.getValue().count());
+        for (Map.Entry<String, JsonPart> precondition :
+                json.at("preconditions").parts().entrySet()) {
+            known(coverage.preconditions().containsKey(precondition.getKey()), precondition.getValue(), "a property");
+            coverage.judged(precondition.getKey(), precondition.getValue().count());
         }
         readBlocks(json.at("blocks"), coverage);
-        readOverlaps(json.at("overlaps"), coverage);
+        readRaces(json.at("races"), coverage);
         return coverage;
     }
 
@@ -108,7 +109,7 @@ final class CoverageJson {
         }
     }
 
-    private static void readOverlaps(JsonPart json, Coverage coverage) throws LongRunException {
+    private static void readRaces(JsonPart json, Coverage coverage) throws LongRunException {
         List<String> rows = InFlight.ALL.stream().map(InFlight::name).toList();
         List<String> columns = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -120,7 +121,7 @@ final class CoverageJson {
             for (Map.Entry<String, JsonPart> cell : row.getValue().parts().entrySet()) {
                 int kind = columns.indexOf(cell.getKey());
                 known(kind >= 0, cell.getValue(), "an operation");
-                coverage.overlaps().add(inFlight, kind, cell.getValue().count());
+                coverage.races().add(inFlight, kind, cell.getValue().count());
             }
         }
     }

@@ -93,8 +93,8 @@ public final class LongRun {
      * block transitions and races.
      */
     public static long reached(Coverage coverage) {
-        long reached = coverage.overlaps().reached() + coverage.blocks().size();
-        reached += coverage.premises().values().stream().filter(n -> n > 0).count();
+        long reached = coverage.races().reached() + coverage.blocks().size();
+        reached += coverage.preconditions().values().stream().filter(n -> n > 0).count();
         for (Coverage.Counts counts : coverage.operations().values()) {
             reached += (counts.taken() + counts.failed() > 0 ? 1 : 0)
                     + counts.rejected().size();
@@ -110,7 +110,7 @@ public final class LongRun {
     }
 
     /** Updates the current session's elapsed time and heap use. */
-    void sessionIsAt(long nanos, long heap) {
+    void updateSession(long nanos, long heap) {
         int last = sessions.size() - 1;
         Session session = sessions.get(last);
         sessions.set(last, new Session(session.steps(), nanos, session.heapAtStart(), heap));

@@ -13,10 +13,10 @@ import java.util.function.Function;
 /** Converts a {@link LongRun} to and from JSON. Input is untrusted. */
 public final class LongRunFile {
     /** Maximum input size in characters: a hundred times the size needed for all presets. */
-    public static final int MOST = 32 << 20;
+    public static final int MAX = 32 << 20;
 
     private static final String FORMAT = "pagetwin long run 1";
-    private static final int MOST_SESSIONS = 100_000;
+    private static final int MAX_SESSIONS = 100_000;
 
     private LongRunFile() {}
 
@@ -64,8 +64,8 @@ public final class LongRunFile {
      * @throws LongRunException if the text is invalid
      */
     public static LongRun parse(String text) throws LongRunException {
-        if (text.length() > MOST) {
-            throw new LongRunException("found " + text.length() + " characters, expected " + MOST + " at most");
+        if (text.length() > MAX) {
+            throw new LongRunException("found " + text.length() + " characters, expected " + MAX + " at most");
         }
         JsonElement json;
         try {
@@ -86,7 +86,7 @@ public final class LongRunFile {
                     row.at("nanos").count()));
         }
         List<LongRun.Session> sessions = new ArrayList<>();
-        for (JsonPart session : all.at("sessions").list(MOST_SESSIONS)) {
+        for (JsonPart session : all.at("sessions").list(MAX_SESSIONS)) {
             long[] n = session.counts(4);
             sessions.add(new LongRun.Session(n[0], n[1], n[2], n[3]));
         }

@@ -29,10 +29,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * regardless of scheduling.
  */
 public final class LongSearch {
-    private static final long STEPS_A_TURN = 20_000;
-    private static final long STEPS_A_LATE_TURN = 1_000;
-    private static final Duration A_TURN = Duration.ofMillis(500);
-    private static final Duration A_LOOK = Duration.ofSeconds(1);
+    private static final long STEPS_PER_TURN = 20_000;
+    private static final long STEPS_PER_LATE_TURN = 1_000;
+    private static final Duration TURN_TIME = Duration.ofMillis(500);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
     private static final Duration UNTIL_SAVED = Duration.ofMinutes(1);
 
     private final List<Turn> turns = new ArrayList<>();
@@ -154,7 +154,7 @@ public final class LongSearch {
     /** Waits briefly for a worker; returns whether it has finished. */
     private static boolean isOver(Future<?> worker) {
         try {
-            worker.get(A_LOOK.toMillis(), TimeUnit.MILLISECONDS);
+            worker.get(PROGRESS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;
@@ -172,7 +172,7 @@ public final class LongSearch {
 
     private void save(long begun, Saver saver) throws IOException {
         synchronized (run) {
-            run.sessionIsAt(System.nanoTime() - begun, heap());
+            run.updateSession(System.nanoTime() - begun, heap());
             saver.save(run);
         }
     }
@@ -190,10 +190,10 @@ public final class LongSearch {
         Turn turn = take();
         while (turn != null) {
             long begun = System.nanoTime();
-            Limit limit = Limit.ofTime(A_TURN)
-                    .orSteps(Math.min(turn.late ? STEPS_A_LATE_TURN : STEPS_A_TURN, turn.left))
+            Limit limit = Limit.ofTime(TURN_TIME)
+                    .orSteps(Math.min(turn.late ? STEPS_PER_LATE_TURN : STEPS_PER_TURN, turn.left))
                     .or(stop);
-            RandomSearch.Found found = turn.search.tell(run.seed(), limit, Progress.NONE, STEPS_A_TURN);
+            RandomSearch.Found found = turn.search.findClearest(run.seed(), limit, Progress.NONE, STEPS_PER_TURN);
             give(turn, found, System.nanoTime() - begun);
             turn = take();
         }

@@ -34,9 +34,9 @@ final class ActionTable {
         for (int i = 0; i < all.length; i++) {
             looks[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
-        if (all.length > Model.MOST_ACTIONS) {
+        if (all.length > Model.MAX_ACTIONS) {
             throw new IllegalArgumentException(preset.name() + " has " + all.length
-                    + " operations; an exhaustive search takes at most " + Model.MOST_ACTIONS);
+                    + " operations; an exhaustive search takes at most " + Model.MAX_ACTIONS);
         }
     }
 

@@ -36,7 +36,7 @@ final class Canonicalizer {
     private final int[] next = new int[IdKinds.SLOT + 1];
 
     /** Maps every id to 0, for comparisons that ignore ids. */
-    private final int[][] nameless;
+    private final int[][] zeroIds;
 
     /**
      * Section indices in the encoding: one section per address space, then the file, one per frame's folio, and so on.
@@ -47,13 +47,13 @@ final class Canonicalizer {
     private final int pages;
     private final int slots;
 
-    private final long[] looks;
+    private final long[] signatures;
     private final int[] slotOf;
     private final int[] pairOf;
     private final long[] contents;
     private final Bits scratch = new Bits();
     private final AnnotatedBits state = new AnnotatedBits();
-    private @Nullable HiddenState residue;
+    private @Nullable HiddenState hiddenState;
     private Bits best = new Bits();
     private Bits trial = new Bits();
 
@@ -66,12 +66,12 @@ final class Canonicalizer {
         this.slotOrders = inGroups ? FolioPermutations.slots(b) : List.of();
         this.names = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
         this.named = new int[][] {{}, {}, new int[b.pages()], new int[b.slots()]};
-        this.nameless = new int[][] {new int[b.mms()], {}, new int[b.pages()], new int[b.slots()]};
+        this.zeroIds = new int[][] {new int[b.mms()], {}, new int[b.pages()], new int[b.slots()]};
         this.file = b.mms();
         this.folios = file + 1;
         this.pages = folios + b.pages() + 1;
         this.slots = pages + b.pages() + 1;
-        this.looks = new long[b.mms()];
+        this.signatures = new long[b.mms()];
         this.slotOf = new int[b.pages()];
         this.pairOf = new int[b.pages()];
         this.contents = new long[Math.max(b.pages(), b.slots())];
@@ -86,9 +86,9 @@ final class Canonicalizer {
     Bits code(long[] words, int from, int length, @Nullable HiddenState beyond) {
         state.load(words, from, length);
         codec.pass(state);
-        residue = beyond;
+        hiddenState = beyond;
         lead();
-        look();
+        signature();
         best.clear();
         for (int[] order : orders) {
             if (isAscending(order)) {
@@ -121,18 +121,18 @@ final class Canonicalizer {
         }
     }
 
-    private void look() {
-        for (int mm = 0; mm < looks.length; mm++) {
+    private void signature() {
+        for (int mm = 0; mm < signatures.length; mm++) {
             scratch.clear();
-            state.copy(mm, nameless, scratch);
-            looks[mm] = scratch.hash();
+            state.copy(mm, zeroIds, scratch);
+            signatures[mm] = scratch.hash();
         }
     }
 
     /** Whether this order sorts the address spaces by content hash. */
     private boolean isAscending(int[] order) {
         for (int i = 1; i < order.length; i++) {
-            if (looks[order[i]] < looks[order[i - 1]]) {
+            if (signatures[order[i]] < signatures[order[i - 1]]) {
                 return false;
             }
         }
@@ -159,8 +159,8 @@ final class Canonicalizer {
         put(IdKinds.PAGE, folios);
         put(IdKinds.PAGE, pages);
         put(IdKinds.SLOT, slots);
-        if (residue != null) {
-            put(residue);
+        if (hiddenState != null) {
+            put(hiddenState);
         }
         if (best.words() == 0 || trial.before(best)) {
             Bits done = trial;
@@ -208,9 +208,9 @@ final class Canonicalizer {
             next[kind] = 0;
         }
         for (int mm : order) {
-            nameWhatIsIn(mm);
+            numberIdsIn(mm);
         }
-        nameWhatIsIn(file);
+        numberIdsIn(file);
         follow();
         while (next[IdKinds.PAGE] < names[IdKinds.PAGE].length) {
             name(IdKinds.PAGE, least(IdKinds.PAGE));
@@ -221,7 +221,7 @@ final class Canonicalizer {
         }
     }
 
-    private void nameWhatIsIn(int part) {
+    private void numberIdsIn(int part) {
         for (int i = state.first(part); i < state.first(part + 1); i++) {
             if (state.kind(i) != IdKinds.MM) {
                 name(state.kind(i), state.id(i));
@@ -243,7 +243,7 @@ final class Canonicalizer {
         int slot = 0;
         while (frame < next[IdKinds.PAGE] || slot < next[IdKinds.SLOT]) {
             if (frame < next[IdKinds.PAGE]) {
-                nameWhatIsBeside(named[IdKinds.PAGE][frame++]);
+                numberNeighboursOf(named[IdKinds.PAGE][frame++]);
             } else {
                 int of = named[IdKinds.SLOT][slot++];
                 for (int f = 0; f < slotOf.length; f++) {
@@ -255,7 +255,7 @@ final class Canonicalizer {
         }
     }
 
-    private void nameWhatIsBeside(int frame) {
+    private void numberNeighboursOf(int frame) {
         if (slotOf[frame] != NONE) {
             name(IdKinds.SLOT, slotOf[frame]);
         }
@@ -285,10 +285,10 @@ final class Canonicalizer {
 
     private long alone(int index) {
         scratch.clear();
-        state.copy(folios + index, nameless, scratch);
-        state.copy(pages + index, nameless, scratch);
-        if (residue != null) {
-            putTags(residue, index, scratch);
+        state.copy(folios + index, zeroIds, scratch);
+        state.copy(pages + index, zeroIds, scratch);
+        if (hiddenState != null) {
+            putTags(hiddenState, index, scratch);
         }
         long hash = scratch.hash();
         return slotOf[index] == NONE ? hash : 31 * hash + slot(slotOf[index]);
@@ -296,9 +296,9 @@ final class Canonicalizer {
 
     private long slot(int index) {
         scratch.clear();
-        state.copy(slots + index, nameless, scratch);
-        if (residue != null) {
-            putSlot(residue, index, scratch);
+        state.copy(slots + index, zeroIds, scratch);
+        if (hiddenState != null) {
+            putSlot(hiddenState, index, scratch);
         }
         return scratch.hash();
     }

@@ -12,7 +12,7 @@ import dev.pagetwin.checker.engine.Fingerprint;
  * nothing. Writes during a resize may be lost, which only costs another comparison.
  */
 final class CheckedStateCache {
-    private static final int LEAST = 1 << 14;
+    private static final int MIN = 1 << 14;
 
     /** Words per cache entry. */
     private static final int WORDS = 4;
@@ -31,7 +31,7 @@ final class CheckedStateCache {
 
         private Table(int most) {
             this.most = most;
-            this.entries = new long[WORDS * Math.min(LEAST, most)];
+            this.entries = new long[WORDS * Math.min(MIN, most)];
         }
 
         private synchronized void grow(long[] from) {

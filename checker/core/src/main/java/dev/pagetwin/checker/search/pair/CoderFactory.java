@@ -111,7 +111,7 @@ final class CoderFactory {
             return known;
         }
         Coder coder = composed(type, where);
-        if (coder.most() > InterningCoder.MOST) {
+        if (coder.most() > InterningCoder.MAX) {
             return coder;
         }
         Coder once = new InterningCoder(coder);

@@ -27,15 +27,15 @@ final class CoverageCounters {
     /** Where each group of counters begins. */
     private static final int MONITORS = Invariants.ALL.size();
 
-    private static final int OVERLAPS = MONITORS + Monitor.ALL.size();
-    private static final int REJECTIONS = OVERLAPS + overlaps().size();
+    private static final int RACES = MONITORS + Monitor.ALL.size();
+    private static final int REJECTIONS = RACES + races().size();
     private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
 
     /** The names of all counters. */
     static final List<String> NAMES = names();
 
     /** The names of the precondition counters of the hardware monitors. */
-    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, OVERLAPS));
+    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, RACES));
 
     /** States in which no operation changes anything. */
     static final int STUCK = OTHERS;
@@ -52,9 +52,9 @@ final class CoverageCounters {
 
     private static List<String> names() {
         List<String> names = new ArrayList<>();
-        Invariants.ALL.forEach(invariant -> names.add("premise " + invariant.name()));
-        Monitor.ALL.forEach(monitor -> names.add("premise " + monitor.name()));
-        overlaps().forEach(overlap -> names.add("overlap " + overlap));
+        Invariants.ALL.forEach(invariant -> names.add("precondition " + invariant.name()));
+        Monitor.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
+        races().forEach(race -> names.add("race " + race));
         for (OpKind kind : Ops.KINDS) {
             for (Rejection reason : Rejection.values()) {
                 names.add("rejected " + kind.name() + " " + reason.text());
@@ -69,7 +69,7 @@ final class CoverageCounters {
     }
 
     /** Race names: each pair of calls, then each call with a locked folio, migration, writeback and swapoff. */
-    private static List<String> overlaps() {
+    private static List<String> races() {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < CALLS.size(); i++) {
             for (int j = 0; j <= i; j++) {
@@ -95,7 +95,7 @@ final class CoverageCounters {
     /** The invariants that a state violates, assuming correct reference counts. Records which preconditions held. */
     List<String> judge(Machine m) {
         for (int i = 0; i < before.length; i++) {
-            before[i] = oracle.premises(i);
+            before[i] = oracle.preconditions(i);
         }
         return oracle.judge(m);
     }
@@ -103,14 +103,14 @@ final class CoverageCounters {
     /** Updates the counters for the state last passed to {@link #judge}. */
     void count(Machine m, Sink sink) {
         for (int i = 0; i < before.length; i++) {
-            count(oracle.premises(i) > before[i], i, sink);
+            count(oracle.preconditions(i) > before[i], i, sink);
         }
         if (m.mms().any(mm -> mm.call() != null)) {
-            overlaps(m, sink);
+            races(m, sink);
         }
     }
 
-    private void overlaps(Machine m, Sink sink) {
+    private void races(Machine m, Sink sink) {
         Arrays.fill(seen, 0);
         m.mms().forEach((id, mm) -> {
             Call call = mm.call();
@@ -121,9 +121,9 @@ final class CoverageCounters {
         boolean locked = m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM);
         boolean migration = m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION);
         boolean writeback = m.folios().any(Folio::writeback);
-        boolean leaving = m.anyLeaving();
-        int pairs = OVERLAPS;
-        int with = OVERLAPS + seen.length * (seen.length + 1) / 2;
+        boolean inSwapoff = m.swapoffRunning();
+        int pairs = RACES;
+        int with = RACES + seen.length * (seen.length + 1) / 2;
         for (int i = 0; i < seen.length; i++) {
             for (int j = 0; j <= i; j++, pairs++) {
                 count(seen[i] > 0 && (i == j ? seen[i] > 1 : seen[j] > 0), pairs, sink);
@@ -131,7 +131,7 @@ final class CoverageCounters {
             count(seen[i] > 0 && locked, with + i, sink);
             count(seen[i] > 0 && migration, with + seen.length + i, sink);
             count(seen[i] > 0 && writeback, with + 2 * seen.length + i, sink);
-            count(seen[i] > 0 && leaving, with + 3 * seen.length + i, sink);
+            count(seen[i] > 0 && inSwapoff, with + 3 * seen.length + i, sink);
         }
     }
 

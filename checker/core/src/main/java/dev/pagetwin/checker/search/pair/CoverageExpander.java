@@ -20,7 +20,7 @@ final class CoverageExpander implements Expander {
     private final ActionTable moves;
     private final TouchedPages touches;
     private final boolean[] met = new boolean[CoveragePoints.ALL];
-    private final boolean[] flying = new boolean[InFlight.ALL.size()];
+    private final boolean[] inFlight = new boolean[InFlight.ALL.size()];
 
     CoverageExpander(SpecExpander spec, Question question, ActionTable moves) {
         this.spec = spec;
@@ -56,8 +56,8 @@ final class CoverageExpander implements Expander {
             return;
         }
         Machine m = spec.machine();
-        for (int i = 0; i < flying.length; i++) {
-            flying[i] = InFlight.ALL.get(i).test().test(m);
+        for (int i = 0; i < inFlight.length; i++) {
+            inFlight[i] = InFlight.ALL.get(i).test().test(m);
         }
         for (int i = 0; i < moves.size(); i++) {
             Rejection no = moves.op(i).guard(m);
@@ -65,9 +65,9 @@ final class CoverageExpander implements Expander {
                 meet(CoveragePoints.rejection(moves.kind(i), no), sink);
                 continue;
             }
-            for (int j = 0; j < flying.length; j++) {
-                if (flying[j]) {
-                    meet(CoveragePoints.overlap(j, moves.kind(i)), sink);
+            for (int j = 0; j < inFlight.length; j++) {
+                if (inFlight[j]) {
+                    meet(CoveragePoints.race(j, moves.kind(i)), sink);
                 }
             }
             follow(i, m, sink);

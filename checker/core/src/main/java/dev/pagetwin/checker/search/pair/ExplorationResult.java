@@ -54,7 +54,7 @@ public record ExplorationResult(
     }
 
     /** Coverage counts by name: property preconditions, races and rejections. */
-    public Map<String, Long> census() {
+    public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
         for (int i = 0; i < CoverageCounters.STUCK; i++) {
             counts.put(CoverageCounters.NAMES.get(i), outcome.counters().get(i));
@@ -89,14 +89,14 @@ public record ExplorationResult(
     }
 
     /** Properties whose precondition never held, so that they passed vacuously. */
-    public List<String> premisesNeverMet() {
+    public List<String> preconditionsNeverMet() {
         // Hardware monitors need an implementation; the specification has no hardware.
-        return neverMet("premise ", question.design() == null ? CoverageCounters.MONITORED : Set.of());
+        return neverMet("precondition ", question.design() == null ? CoverageCounters.MONITORED : Set.of());
     }
 
     /** Races that never occurred. */
-    public List<String> overlapsNeverMet() {
-        return neverMet("overlap ", Set.of());
+    public List<String> racesNeverReached() {
+        return neverMet("race ", Set.of());
     }
 
     private List<String> neverMet(String group, Set<String> but) {

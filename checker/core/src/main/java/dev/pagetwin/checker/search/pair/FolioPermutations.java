@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  */
 final class FolioPermutations {
     /** Above this many permutations, symmetry reduction is skipped: each one costs an encoding per state. */
-    private static final int MOST = 24;
+    private static final int MAX = 24;
 
     private FolioPermutations() {}
 
@@ -19,7 +19,7 @@ final class FolioPermutations {
     static List<int[]> orders(int count, int order) {
         int whole = count >> order;
         List<int[]> orders = new ArrayList<>();
-        for (int[] groups : factorial(whole) > MOST ? usual(whole) : Permutations.all(whole)) {
+        for (int[] groups : factorial(whole) > MAX ? usual(whole) : Permutations.all(whole)) {
             int[] numbers = new int[count];
             for (int i = 0; i < count; i++) {
                 int group = i >> order;

@@ -5,7 +5,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** A coder for types with few values. Decodes each value once and then looks it up by its encoding. */
 final class InterningCoder implements Coder {
     /** The longest encoding, in bits, worth a lookup table. */
-    static final int MOST = 12;
+    static final int MAX = 12;
 
     private final Coder coder;
     private final int most;

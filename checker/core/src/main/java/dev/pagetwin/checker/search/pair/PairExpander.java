@@ -35,7 +35,7 @@ final class PairExpander implements Expander {
     private final Kernel kernel;
     private final StepChecker judge;
     private final Snapshot boot;
-    private final CoverageCounters census = new CoverageCounters();
+    private final CoverageCounters coverageCounts = new CoverageCounters();
     private final Fingerprint key = new Fingerprint();
     private final Fingerprint print = new Fingerprint();
     private final CheckedStateCache judged;
@@ -113,13 +113,13 @@ final class PairExpander implements Expander {
 
     @Override
     public @Nullable String violation() {
-        List<String> broken = census.judge(machine);
+        List<String> broken = coverageCounts.judge(machine);
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
     @Override
     public void expand(Sink sink) {
-        census.count(machine, sink);
+        coverageCounts.count(machine, sink);
         if (!kernel.isAt(snapshot)) {
             throw new IllegalStateException("the design does not restore its own snapshot");
         }
@@ -182,7 +182,7 @@ final class PairExpander implements Expander {
         moved = true;
         Outcome spec = moves.op(action).step(machine);
         long before = judge.oracle().monitored();
-        boolean answered = judge.isAnswered(moves.get(action), machine, spec);
+        boolean answered = judge.resultMatches(moves.get(action), machine, spec);
         if (judge.oracle().monitored() > before) {
             monitors(sink);
         }
@@ -242,7 +242,7 @@ final class PairExpander implements Expander {
         }
         if (!known) {
             if (canon != null) {
-                Bits code = canon.code(bits.array(), head(), bits.words() - head(), residue(state));
+                Bits code = canon.code(bits.array(), head(), bits.words() - head(), hiddenState(state));
                 key.of(code.array(), 0, code.words());
             }
             Fingerprint its = canon == null ? print : key;
@@ -276,13 +276,13 @@ final class PairExpander implements Expander {
      * The implementation state that the specification lacks. Fails if the design holds more than {@link HiddenState}
      * covers.
      */
-    private HiddenState residue(Snapshot state) {
-        HiddenState residue = judge.residue();
+    private HiddenState hiddenState(Snapshot state) {
+        HiddenState hiddenState = judge.hiddenState();
         int design = state.packedWords() - boot.packedWords();
-        if (design != recordWords * residue.records()) {
+        if (design != recordWords * hiddenState.records()) {
             throw new IllegalStateException(
                     "the design keeps more than one set of saved tags per swap slot: switch symmetry off");
         }
-        return residue;
+        return hiddenState;
     }
 }

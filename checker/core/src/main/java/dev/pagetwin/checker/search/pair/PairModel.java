@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class PairModel implements Model {
     /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
-    private static final int MOST_JUDGED =
+    private static final int MAX_JUDGED =
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
     private final Question question;
@@ -22,7 +22,7 @@ public final class PairModel implements Model {
 
     /** @throws IllegalArgumentException if the preset has too many operations */
     public PairModel(Question question) {
-        this(question, MOST_JUDGED);
+        this(question, MAX_JUDGED);
     }
 
     /** @param judged the capacity of the cache of compared states, a power of two; does not affect counts */

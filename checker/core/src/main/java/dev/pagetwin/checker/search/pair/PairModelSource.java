@@ -42,7 +42,7 @@ public record PairModelSource(
         Question all = new Question(
                 fitting(named, fits.design()), wanted == null ? null : wanted.design(), symmetry, depth, any -> true);
         String bug = only;
-        return bug == null ? all : all.wanting(DesignName.named(bug)::shownBy);
+        return bug == null ? all : all.onlyMatching(DesignName.named(bug)::shownBy);
     }
 
     /** Adapts the preset to save tags at the same point as the design. The reference design supports either point. */

@@ -43,7 +43,9 @@ public final class Proof {
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
     public Question question(boolean symmetry) {
         int fewer = Math.max(1, cex.steps().size() - 1);
-        return Question.all(preset(), design, symmetry).wanting(keep::keeps).within(fewer);
+        return Question.all(preset(), design, symmetry)
+                .onlyMatching(keep::keeps)
+                .within(fewer);
     }
 
     /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */

@@ -32,7 +32,7 @@ public record Question(
     }
 
     /** A copy that reports only matching divergences. */
-    public Question wanting(Predicate<Divergence> value) {
+    public Question onlyMatching(Predicate<Divergence> value) {
         return new Question(preset, design, symmetry, depth, value);
     }
 

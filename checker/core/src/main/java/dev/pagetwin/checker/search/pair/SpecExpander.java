@@ -21,7 +21,7 @@ final class SpecExpander implements Expander {
     private final boolean exact;
     private final MachineCodec codec;
     private final @Nullable Canonicalizer canon;
-    private final CoverageCounters census = new CoverageCounters();
+    private final CoverageCounters coverageCounts = new CoverageCounters();
     private final Fingerprint key = new Fingerprint();
     private final Fingerprint print = new Fingerprint();
     private final CheckedStateCache judged;
@@ -87,13 +87,13 @@ final class SpecExpander implements Expander {
 
     @Override
     public @Nullable String violation() {
-        List<String> broken = census.judge(machine);
+        List<String> broken = coverageCounts.judge(machine);
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
     @Override
     public void expand(Sink sink) {
-        census.count(machine, sink);
+        coverageCounts.count(machine, sink);
         if (depth == question.depth()) {
             sink.count(CoverageCounters.CUT);
             return;

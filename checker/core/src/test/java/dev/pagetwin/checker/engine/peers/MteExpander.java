@@ -93,8 +93,8 @@ final class MteExpander implements Expander {
         Arrays.fill(uses, 0);
         for (int i = 0; i < ptes; i++) {
             int p = pte[i];
-            int due = p == 0 ? 0 : p <= folios ? folioTag[p - 1] : space[p - 1 - folios];
-            if (due != ghost[i]) {
+            int expected = p == 0 ? 0 : p <= folios ? folioTag[p - 1] : space[p - 1 - folios];
+            if (expected != ghost[i]) {
                 return "TagsKept";
             }
             uses[p]++;

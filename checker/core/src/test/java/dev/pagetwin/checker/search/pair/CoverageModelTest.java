@@ -34,7 +34,7 @@ class CoverageModelTest {
         assertThat(met.exhausted()).isTrue();
         assertThat(met.states()).isEqualTo(explored.outcome().distinct());
         Set<String> given = new TreeSet<>();
-        explored.census().forEach((name, n) -> {
+        explored.coverageCounts().forEach((name, n) -> {
             if (n > 0 && name.startsWith("rejected ")) {
                 given.add(name.substring("rejected ".length()));
             }

@@ -104,14 +104,14 @@ class MachineCodecTest {
 
     @Test
     void whatItDoesNotKnowItRefusesByName() {
-        refuses(WithText.class, "WithText.text cannot be encoded: java.lang.String");
-        refuses(WithList.class, "WithList.mms cannot be encoded: java.util.List<");
-        refuses(WithUnboundedNumber.class, "WithUnboundedNumber.weight cannot be encoded: a number without a bound");
-        refuses(WithStrangeKeys.class, "WithStrangeKeys.map cannot be encoded: a map by ");
-        refuses(Nested.class, "WithText.text cannot be encoded");
+        rejects(WithText.class, "WithText.text cannot be encoded: java.lang.String");
+        rejects(WithList.class, "WithList.mms cannot be encoded: java.util.List<");
+        rejects(WithUnboundedNumber.class, "WithUnboundedNumber.weight cannot be encoded: a number without a bound");
+        rejects(WithStrangeKeys.class, "WithStrangeKeys.map cannot be encoded: a map by ");
+        rejects(Nested.class, "WithText.text cannot be encoded");
     }
 
-    private static void refuses(Class<?> type, String message) {
+    private static void rejects(Class<?> type, String message) {
         assertThatThrownBy(() -> new CoderFactory(Presets.ALL.get(0).bounds()).of(type))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message)

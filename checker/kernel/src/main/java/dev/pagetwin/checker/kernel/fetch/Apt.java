@@ -77,8 +77,8 @@ final class Apt {
     /** The host's dpkg architecture name. */
     static String host(Path scratch) {
         Subprocess.Result said = new Subprocess("dpkg", "--print-architecture").run(scratch, Duration.ofMinutes(1));
-        if (!said.well()) {
-            throw new SetupException("dpkg --print-architecture: " + said.complaint());
+        if (!said.succeeded()) {
+            throw new SetupException("dpkg --print-architecture: " + said.errorLine());
         }
         return said.out().strip();
     }
@@ -91,10 +91,10 @@ final class Apt {
         doing.accept("fetching what " + suite.word() + " has");
         configure();
         Subprocess.Result said = apt("apt-get", "-q", "update", "--error-on=any");
-        if (!said.well()) {
-            String hint = said.complaint().contains("is expired") ? "; use --allow-expired to accept it" : "";
+        if (!said.succeeded()) {
+            String hint = said.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.complaint() + hint);
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.errorLine() + hint);
         }
         updated = true;
     }
@@ -165,8 +165,8 @@ final class Apt {
         List<String> command = new ArrayList<>(List.of("apt-get", "-q", "-s", "--no-install-recommends", "install"));
         command.addAll(names);
         Subprocess.Result said = apt(command.toArray(String[]::new));
-        if (!said.well()) {
-            throw new SetupException(suite.word() + ": " + said.complaint());
+        if (!said.succeeded()) {
+            throw new SetupException(suite.word() + ": " + said.errorLine());
         }
         List<Wanted> wanted = new ArrayList<>();
         for (String line : said.out().lines().toList()) {
@@ -267,9 +267,9 @@ final class Apt {
         List<Path> packages = Directories.files(to).stream()
                 .filter(file -> Directories.name(file).endsWith(".deb"))
                 .toList();
-        if (!said.well() || packages.size() < wanted.size()) {
+        if (!said.succeeded() || packages.size() < wanted.size()) {
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.complaint());
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.errorLine());
         }
         return packages;
     }
@@ -316,8 +316,8 @@ final class Apt {
         for (Path one : packages) {
             Subprocess.Result said =
                     new Subprocess("dpkg-deb", "-x", one.toString(), to.toString()).run(scratch, Duration.ofMinutes(5));
-            if (!said.well()) {
-                throw new SetupException(Directories.name(one) + ": cannot be unpacked, " + said.complaint());
+            if (!said.succeeded()) {
+                throw new SetupException(Directories.name(one) + ": cannot be unpacked, " + said.errorLine());
             }
         }
     }

@@ -26,8 +26,8 @@ final class Bubblewrap {
                             sandbox.reading(input).writing(own).wrap(List.of("sh", "-c", script)))
                     .in(own)
                     .run(scratch, Duration.ofMinutes(1));
-            if (!result.well()) {
-                throw new SetupException(program + ": " + result.complaint());
+            if (!result.succeeded()) {
+                throw new SetupException(program + ": " + result.errorLine());
             }
             if (!Directories.files(directory).equals(List.of(own.resolve("marker")))) {
                 throw new SetupException(program + ": does not confine writes");

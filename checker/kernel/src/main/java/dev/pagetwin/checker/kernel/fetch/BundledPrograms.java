@@ -62,8 +62,8 @@ final class BundledPrograms {
         List<String> command = new ArrayList<>(command(program));
         command.add(1, "--list");
         Subprocess.Result said = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
-        if (!said.well()) {
-            throw new SetupException(program + ": does not load, " + said.complaint());
+        if (!said.succeeded()) {
+            throw new SetupException(program + ": does not load, " + said.errorLine());
         }
         List<Path> files = new ArrayList<>();
         for (String line : said.out().lines().map(String::strip).toList()) {

@@ -65,8 +65,8 @@ final class Compiler {
             Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(command))
                     .in(directory)
                     .run(scratch, LIMIT);
-            if (!result.well()) {
-                throw new SetupException(gcc + ": cannot build a kernel, " + result.complaint());
+            if (!result.succeeded()) {
+                throw new SetupException(gcc + ": cannot build a kernel, " + result.errorLine());
             }
         });
         return new Toolchain(prefix, sandbox);
@@ -91,8 +91,8 @@ final class Compiler {
                     .with("TMPDIR", directory.toString())
                     .in(directory)
                     .run(scratch, LIMIT);
-            if (!result.well()) {
-                throw new SetupException(output + ": cannot be compiled by " + compiler + ", " + result.complaint());
+            if (!result.succeeded()) {
+                throw new SetupException(output + ": cannot be compiled by " + compiler + ", " + result.errorLine());
             }
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);

@@ -18,7 +18,10 @@ import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds the QEMU plugin, the executor and the initramfs. Each is cached under a hash of its inputs, and made again if damaged. */
+/**
+ * Builds the QEMU plugin, the executor and the initramfs. Each is cached under a hash of its inputs, and made again if
+ * damaged.
+ */
 record GuestFiles(KernelCache cache) {
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     private static final String MKE2FS_OPTIONS =
@@ -95,8 +98,8 @@ record GuestFiles(KernelCache cache) {
                 .with("E2FSPROGS_FAKE_TIME", "1700000000")
                 .in(work)
                 .run(work, Duration.ofMinutes(5));
-        if (!result.well()) {
-            throw new SetupException(mke2fs + ": " + result.complaint());
+        if (!result.succeeded()) {
+            throw new SetupException(mke2fs + ": " + result.errorLine());
         }
         return Files.readAllBytes(work.resolve("disk.img"));
     }

@@ -130,8 +130,8 @@ final class Modules {
         }
         Subprocess.Result said =
                 new Subprocess(xz.toString(), "-d", target.toString()).run(scratch, Duration.ofMinutes(1));
-        if (!said.well()) {
-            throw new SetupException(file + ": cannot be unpacked, " + said.complaint());
+        if (!said.succeeded()) {
+            throw new SetupException(file + ": cannot be unpacked, " + said.errorLine());
         }
         return directory.resolve(name.substring(0, name.length() - ".xz".length()));
     }

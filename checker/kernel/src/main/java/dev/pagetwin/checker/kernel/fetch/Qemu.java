@@ -64,8 +64,8 @@ final class Qemu {
         // QEMU opens the console by name, and here stderr is a file outside the sandbox.
         command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
         Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
-        if (!result.well() || result.out().isEmpty()) {
-            throw new SetupException(vm.qemu() + ": does not run the plugin, " + result.complaint());
+        if (!result.succeeded() || result.out().isEmpty()) {
+            throw new SetupException(vm.qemu() + ": does not run the plugin, " + result.errorLine());
         }
     }
 
@@ -73,8 +73,8 @@ final class Qemu {
     static String versionOf(Path program, Path scratch) {
         Subprocess.Result said = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
         Matcher matcher = VERSION.matcher(said.out());
-        if (!said.well() || !matcher.find()) {
-            throw new SetupException(program + ": found no version of QEMU, " + said.complaint());
+        if (!said.succeeded() || !matcher.find()) {
+            throw new SetupException(program + ": found no version of QEMU, " + said.errorLine());
         }
         return matcher.group().replaceFirst("version ", "");
     }

@@ -76,8 +76,8 @@ public final class SourceTrees {
                 List.of("tar", "--strip-components=1", "-I", cache.xz().toString(), "-xf", archive.toString()));
         directories.forEach(directory -> command.add(name + "/" + directory));
         Subprocess.Result result = new Subprocess(command).in(to).run(work, LIMIT);
-        if (!result.well()) {
-            throw new SetupException(archive + ": cannot be unpacked, " + result.complaint());
+        if (!result.succeeded()) {
+            throw new SetupException(archive + ": cannot be unpacked, " + result.errorLine());
         }
     }
 }

@@ -4,12 +4,12 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.translate.Translator;
 import dev.pagetwin.checker.kernel.translate.Untranslatable;
+import dev.pagetwin.checker.kernel.triage.Replayer;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Setting;
@@ -34,7 +34,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host. */
+/**
+ * Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host.
+ */
 public final class CReproducer {
     private static final Pattern INCLUDE = Pattern.compile("#include \"(?!protocol)(.*)\"");
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
@@ -95,7 +97,7 @@ public final class CReproducer {
      * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
      */
     public static String of(Counterexample cex) throws Untranslatable {
-        if (cex.divergence().showsWhatIsNotTheirs()
+        if (cex.divergence().leaksInformation()
                 || cex.divergence().differences().stream().anyMatch(CReproducer::foreign)
                 || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
             throw new Untranslatable("it could expose another owner's data or tags");

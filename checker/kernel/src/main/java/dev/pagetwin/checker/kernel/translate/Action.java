@@ -117,7 +117,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     private static boolean idle(Machine machine) {
-        return !machine.anyLeaving()
+        return !machine.swapoffRunning()
                 && !machine.mms().any(mm -> mm.call() != null)
                 && !machine.folios()
                         .any(folio -> folio.writeback()

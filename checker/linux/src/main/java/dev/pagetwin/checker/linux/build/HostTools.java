@@ -49,9 +49,9 @@ final class HostTools {
             Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
                     .in(directory)
                     .run(directory, Duration.ofMinutes(5));
-            if (!result.well()) {
+            if (!result.succeeded()) {
                 throw new BadInput("building a kernel needs gcc with libc6-dev, make, flex, bison, bc and perl, and one"
-                        + " of them fails on this machine: " + result.complaint());
+                        + " of them fails on this machine: " + result.errorLine());
             }
         });
     }

@@ -85,8 +85,8 @@ final class Snapshot {
                 + " -o -printf :" + UUID.randomUUID() + " ) -printf \\0%p\\0";
         command.addAll(List.of(expression.split(" ")));
         Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, Duration.ofMinutes(30));
-        if (!result.well()) {
-            throw new BadInput(tree + ": cannot be read, " + result.complaint());
+        if (!result.succeeded()) {
+            throw new BadInput(tree + ": cannot be read, " + result.errorLine());
         }
         return result.out();
     }

@@ -114,7 +114,9 @@ record Workspace(Path directory) {
         stamp("lineage", lineage);
     }
 
-    /** Leaves only plain files and directories of a build, so that we follow no link of its making out of the sandbox. */
+    /**
+     * Leaves only plain files and directories of a build, so that we follow no link of its making out of the sandbox.
+     */
     void sanitize() {
         shell("for d in objects precompiled; do"
                 + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
@@ -123,8 +125,8 @@ record Workspace(Path directory) {
     private void shell(String script) {
         Subprocess.Result result =
                 new Subprocess("sh", "-ec", script).in(directory).run(directory, Duration.ofMinutes(30));
-        if (!result.well()) {
-            throw new SetupException(directory + ": " + result.complaint());
+        if (!result.succeeded()) {
+            throw new SetupException(directory + ": " + result.errorLine());
         }
     }
 
@@ -272,8 +274,8 @@ record Workspace(Path directory) {
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {
             if (archive.equals("vmlinux.a") || Files.exists(objects().resolve(archive))) {
                 Subprocess.Result result = tools.run(objects(), "ar", "t", archive);
-                if (!result.well()) {
-                    throw new SetupException(objects().resolve(archive) + ": cannot be read, " + result.complaint());
+                if (!result.succeeded()) {
+                    throw new SetupException(objects().resolve(archive) + ": cannot be read, " + result.errorLine());
                 }
                 result.out()
                         .lines()

@@ -50,8 +50,8 @@ final class LineDump {
                     "--debug-dump=decodedline",
                     build.vmlinux().toString()));
             Subprocess.Result result = new Subprocess(command).run(build.directory(), Duration.ofMinutes(10));
-            if (!result.well()) {
-                throw new SetupException(tools.prefix() + "readelf: " + result.complaint());
+            if (!result.succeeded()) {
+                throw new SetupException(tools.prefix() + "readelf: " + result.errorLine());
             }
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::accept);

@@ -137,8 +137,8 @@ public final class Stacks {
                         arguments.stream(), Stream.of(build.vmlinux().toString()))
                 .toArray(String[]::new);
         Subprocess.Result result = tools.run(build.directory(), tool, all);
-        if (!result.well()) {
-            throw new SetupException(tool + ": " + result.complaint());
+        if (!result.succeeded()) {
+            throw new SetupException(tool + ": " + result.errorLine());
         }
         return result.out();
     }

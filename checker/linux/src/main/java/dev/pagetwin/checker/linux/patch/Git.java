@@ -47,7 +47,7 @@ record Git(Path directory, Path scratch) {
     /** The output of a command that can only fail because of the input called {@code where}. */
     String output(String where, String input, String... arguments) throws IOException {
         Subprocess.Result result = run(input, arguments);
-        if (!result.well()) {
+        if (!result.succeeded()) {
             throw new BadInput(where + ": " + error(result));
         }
         return result.out();
@@ -63,7 +63,7 @@ record Git(Path directory, Path scratch) {
                 .filter(line -> line.matches("(error|fatal): (?!while searching).*"))
                 .map(line -> line.substring(line.indexOf(' ') + 1))
                 .toList();
-        return errors.isEmpty() ? List.of(result.complaint()) : errors;
+        return errors.isEmpty() ? List.of(result.errorLine()) : errors;
     }
 
     static String utf8(String bytes) {

@@ -51,7 +51,7 @@ record Mail(Subject subject, String id, List<String> references, Instant date, S
         Subprocess.Result decoded = git.run(mail, "mailinfo", "-k", "--encoding=UTF-8", "message", "diff");
         // An unknown charset only affects the subject.
         String info =
-                decoded.well() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
+                decoded.succeeded() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
         String subject = header(Git.utf8(info), "Subject");
         String message = Files.readString(git.directory().resolve("message"), ISO_8859_1);
         String diff = Files.readString(git.directory().resolve("diff"), ISO_8859_1);

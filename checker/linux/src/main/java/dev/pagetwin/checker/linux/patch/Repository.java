@@ -31,7 +31,7 @@ final class Repository {
     }
 
     void uncommitted(Versions versions) throws IOException {
-        if (!git.run("", "rev-parse", "--verify", "HEAD").well()) {
+        if (!git.run("", "rev-parse", "--verify", "HEAD").succeeded()) {
             return;
         }
         Map<String, Overlay.Entry> base = differing("HEAD");

@@ -122,7 +122,7 @@ final class ScratchTree {
     /** GNU patch cannot apply binary diffs. */
     private List<String> gitApply(Diff diff) throws IOException {
         Subprocess.Result result = new Git(copy, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
-        return result.well() ? List.of() : Git.errors(result);
+        return result.succeeded() ? List.of() : Git.errors(result);
     }
 
     private List<String> gnuPatch(Diff diff) throws IOException {
@@ -147,7 +147,7 @@ final class ScratchTree {
                 .in(copy)
                 .run(scratch, Duration.ofMinutes(10));
         List<String> failures = interpret(result.out() + result.err());
-        return result.well() ? List.of() : failures.isEmpty() ? List.of(result.complaint()) : failures;
+        return result.succeeded() ? List.of() : failures.isEmpty() ? List.of(result.errorLine()) : failures;
     }
 
     /** Notes the fuzz, and returns the complaints. */

@@ -29,8 +29,8 @@ public final class SeriesReader {
     /**
      * Never writes to the tree or its repository.
      *
-     * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git range; null for the
-     *     uncommitted changes, which gives no patches if the tree is clean or not a checkout
+     * @param spec a diff or an mbox (gzipped or not), a pipe, a directory of patches, {@code -} for stdin, or a git
+     *     range; null for the uncommitted changes, which gives no patches if the tree is clean or not a checkout
      * @throws BadInput if there is no patch, or with every hunk that fails in the first patch that does not apply
      */
     public static Series read(Path tree, @Nullable String spec, InputStream stdin) {
@@ -104,7 +104,7 @@ public final class SeriesReader {
             return;
         }
         Subprocess.Result trees = new Git(tree, git.scratch()).run("", "rev-parse", commit + "^{tree}", "HEAD^{tree}");
-        if (!trees.well()) {
+        if (!trees.succeeded()) {
             notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");
         } else if (trees.out().lines().distinct().count() > 1) {
             notes.add(Notes.Kind.BASE, name + " differs from the tree's HEAD");

@@ -54,6 +54,6 @@ public record Comparison(Size size, long seed, List<PolicyMeasurement> rows) {
 
     /** Whether all runs passed, apart from policies known to violate the specification. */
     public boolean holds() {
-        return rows.stream().allMatch(row -> row.holds() || row.strays());
+        return rows.stream().allMatch(row -> row.holds() || row.mayTagStorage());
     }
 }

@@ -20,14 +20,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * tag blocks; if that fails, migrates the faulting page instead.
  */
 public class FaultHandler {
-    private final PolicyTwin ground;
+    private final PolicyTwin twin;
     private final Frames frames;
     private int moved;
     private int tries;
 
     /** @param frames chooses migration targets */
-    public FaultHandler(PolicyTwin ground, Frames frames) {
-        this.ground = ground;
+    public FaultHandler(PolicyTwin twin, Frames frames) {
+        this.twin = twin;
         this.frames = frames;
     }
 
@@ -53,7 +53,7 @@ public class FaultHandler {
     }
 
     /** Hook to inject a failure while a tag block is claimed; null for none. */
-    protected Storage.@Nullable Why troubled(Reserving call) {
+    protected Storage.@Nullable Why injectedFailure(Reserving call) {
         return null;
     }
 
@@ -85,22 +85,22 @@ public class FaultHandler {
 
     /** Runs one fault to completion. */
     public End handle(MmId mm, Va va) {
-        Machine m = ground.machine();
+        Machine m = twin.machine();
         Pfn page = m.mm(mm).presentAt(va).page();
         if (m.hasStorage(page)) {
-            ground.must(new Storage.Map(mm, va));
+            twin.must(new Storage.Map(mm, va));
             return End.MAPPED;
         }
         if (!m.pagesOf(page).stream().allMatch(m::taggable)) {
-            return left(ground.step(new Storage.Evacuate(mm, va)), mm, va, page);
+            return left(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
         }
-        ground.must(new Storage.Reserve(mm, va));
+        twin.must(new Storage.Reserve(mm, va));
         Result last = Result.OK;
-        while (ground.machine().mm(mm).call() instanceof Reserving call) {
+        while (twin.machine().mm(mm).call() instanceof Reserving call) {
             last = claimed(mm, call);
         }
         if (last instanceof Result.Ok) {
-            ground.must(new Storage.Map(mm, va));
+            twin.must(new Storage.Map(mm, va));
             return End.MAPPED;
         }
         return left(last, mm, va, page);
@@ -108,20 +108,20 @@ public class FaultHandler {
 
     private Result claimed(MmId mm, Reserving call) {
         tries = Math.max(tries, call.tries() + 1);
-        Storage.Why why = troubled(call);
+        Storage.Why why = injectedFailure(call);
         if (why == Storage.Why.SIGNAL || why == Storage.Why.NOMEM) {
-            return ground.step(new Storage.Fail(mm, why));
+            return twin.step(new Storage.Fail(mm, why));
         }
-        for (Pfn frame : ground.machine().frames(call.next())) {
-            if (!ground.machine().free(frame)) {
+        for (Pfn frame : twin.machine().frames(call.next())) {
+            if (!twin.machine().free(frame)) {
                 leave(frame);
             }
         }
-        if (ground.machine().empty(call.next())) {
-            ground.must(new Storage.Claim(mm));
+        if (twin.machine().empty(call.next())) {
+            twin.must(new Storage.Claim(mm));
             return Result.OK;
         }
-        return ground.step(new Storage.Fail(mm, Storage.Why.BUSY));
+        return twin.step(new Storage.Fail(mm, Storage.Why.BUSY));
     }
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
@@ -129,17 +129,17 @@ public class FaultHandler {
         if (!why.equals(new Result.Failed(Errno.EBUSY))) {
             return End.SIGNAL;
         }
-        return elsewhere(mm, va, page);
+        return migrateFaultingPage(mm, va, page);
     }
 
     /** Migrates the isolated page to a frame that can get tag storage. */
-    protected End elsewhere(MmId mm, Va va, Pfn page) {
+    protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
         return move(page, true) ? End.MOVED : End.SIGNAL;
     }
 
     /** Tries to isolate and migrate a page. Returns whether it moved. */
     public boolean leave(Pfn page) {
-        return ground.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, false);
+        return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, false);
     }
 
     /** The rest of {@code migrate_pages} for a page that is isolated. */
@@ -147,33 +147,33 @@ public class FaultHandler {
         List<Place> places = places(page);
         List<Place> taken = new ArrayList<>();
         for (Place place : places) {
-            if (!(ground.step(new Migrate.Unmap(place.mm(), place.va())) instanceof Result.Ok)) {
+            if (!(twin.step(new Migrate.Unmap(place.mm(), place.va())) instanceof Result.Ok)) {
                 break;
             }
             taken.add(place);
         }
         boolean done = taken.size() == places.size() && copied(page, tagged || wanted(page));
-        taken.forEach(place -> ground.must(new Migrate.Remap(place.mm(), place.va())));
-        ground.must(new Migrate.Finish(page));
+        taken.forEach(place -> twin.must(new Migrate.Remap(place.mm(), place.va())));
+        twin.must(new Migrate.Finish(page));
         moved += done ? 1 : 0;
         return done;
     }
 
     private boolean copied(Pfn page, boolean tagged) {
         Pfn to = frames.target(tagged);
-        if (!(ground.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
+        if (!(twin.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
             return false;
         }
-        if (ground.step(new Migrate.Move(page, false)) instanceof Result.Ok) {
+        if (twin.step(new Migrate.Move(page, false)) instanceof Result.Ok) {
             return true;
         }
-        ground.must(new Migrate.Undo(page));
+        twin.must(new Migrate.Undo(page));
         return false;
     }
 
     /** Whether the page has tags or reserved tag storage. */
     private boolean wanted(Pfn page) {
-        Machine m = ground.machine();
+        Machine m = twin.machine();
         return m.pagesOf(page).stream()
                 .anyMatch(one -> m.page(one).tagged() || m.page(one).reserved());
     }
@@ -182,8 +182,8 @@ public class FaultHandler {
 
     private List<Place> places(Pfn page) {
         List<Place> places = new ArrayList<>();
-        List<Pfn> pages = ground.machine().pagesOf(page);
-        ground.machine()
+        List<Pfn> pages = twin.machine().pagesOf(page);
+        twin.machine()
                 .mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (pte instanceof Pte.Present entry && pages.contains(entry.page())) {

@@ -14,7 +14,7 @@ public final class Policies {
             () -> new Zone("zone", "a separate zone, preferred for untagged allocations"),
             () -> new Node("numa", "a CPU-less node, the last fallback for any allocation"),
             () -> new Last("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
-            () -> new Mixed("cma-apart", "CMA, and no tagged page in any CMA") {
+            () -> new Mixed("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice choose(boolean tagged) {
                     return tagged ? first(frame -> true, ordinary()) : super.choose(false);
@@ -53,7 +53,7 @@ public final class Policies {
         }
 
         @Override
-        protected boolean keepsApart() {
+        protected boolean keepsSeparate() {
             return true;
         }
 
@@ -101,7 +101,7 @@ public final class Policies {
         }
 
         @Override
-        protected boolean keepsApart() {
+        protected boolean keepsSeparate() {
             return true;
         }
 
@@ -132,7 +132,7 @@ public final class Policies {
         }
 
         @Override
-        public boolean strays() {
+        public boolean mayTagStorage() {
             return true;
         }
 
@@ -149,7 +149,7 @@ public final class Policies {
         }
 
         @Override
-        protected boolean keepsApart() {
+        protected boolean keepsSeparate() {
             return false;
         }
 

@@ -60,12 +60,12 @@ public abstract class Policy {
     }
 
     /** Whether a tagged page may be allocated in tag storage, which violates the specification. */
-    public boolean strays() {
+    public boolean mayTagStorage() {
         return false;
     }
 
     /** Whether tag storage has a free list of its own. */
-    protected abstract boolean keepsApart();
+    protected abstract boolean keepsSeparate();
 
     /** The frame for an allocation. */
     public abstract Choice choose(boolean tagged);
@@ -102,8 +102,8 @@ public abstract class Policy {
         }
 
         @Override
-        public boolean takesTagged(@PfnNo int frame) {
-            return strays() || super.takesTagged(frame);
+        public boolean allowsTaggedAlloc(@PfnNo int frame) {
+            return mayTagStorage() || super.allowsTaggedAlloc(frame);
         }
     }
 
@@ -132,7 +132,7 @@ public abstract class Policy {
 
     /** Tag storage goes to the head of the CMA list, because it was released to CMA last. */
     private void begin(@PfnNo int frame) {
-        if (isStorage(frame) && !keepsApart()) {
+        if (isStorage(frame) && !keepsSeparate()) {
             cma.addFirst(frame);
         } else {
             list(frame).addLast(frame);
@@ -141,7 +141,7 @@ public abstract class Policy {
 
     private FreeList list(@PfnNo int frame) {
         if (isStorage(frame)) {
-            return keepsApart() ? storage : cma;
+            return keepsSeparate() ? storage : cma;
         }
         return isCma(frame) ? cma : ordinary;
     }
@@ -181,7 +181,7 @@ public abstract class Policy {
 
     /** Whether a listed frame can be allocated: it neither holds tags nor is being claimed for them. */
     protected final boolean available(@PfnNo int frame) {
-        return !k().pages.withheld(frame);
+        return !k().pages.unavailableForData(frame);
     }
 
     // ---- choosing

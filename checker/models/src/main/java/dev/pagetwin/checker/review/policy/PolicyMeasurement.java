@@ -8,7 +8,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param policy the policy's name
  * @param how its description
- * @param strays whether it is known to violate the specification
+ * @param mayTagStorage whether it is known to violate the specification
  * @param steps steps checked against the specification
  * @param idle the fraction of tag storage holding neither tags nor data
  * @param kept the fraction that was idle and unavailable for data
@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PolicyMeasurement(
         String policy,
         String how,
-        boolean strays,
+        boolean mayTagStorage,
         Workload workload,
         long steps,
         double idle,

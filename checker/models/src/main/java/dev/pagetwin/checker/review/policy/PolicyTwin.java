@@ -122,7 +122,7 @@ public final class PolicyTwin {
                     data++;
                 } else if (used.computeIfAbsent(block, one -> holdsTags(m, one))) {
                     tags++;
-                } else if (m.withheld(frame)) {
+                } else if (m.unavailableForData(frame)) {
                     kept++;
                 }
             }

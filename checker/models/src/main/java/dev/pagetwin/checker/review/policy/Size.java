@@ -16,20 +16,20 @@ import java.util.List;
  */
 public record Size(int pages, int ratio, int block, int ticks) {
     /** The default; it runs in tens of seconds. */
-    public static final Size USUAL = new Size(128, 8, 1, 150);
+    public static final Size DEFAULT = new Size(128, 8, 1, 150);
 
     /** The number of processes, excluding their parent, which maps no memory. */
     public static final int PROGRAMS = 8;
 
-    private static final int LEAST = 32;
-    private static final int MOST = 768;
-    private static final int LEAST_RATIO = 4;
+    private static final int MIN = 32;
+    private static final int MAX = 768;
+    private static final int MIN_RATIO = 4;
     private static final int LARGEST_BLOCK = 4;
     private static final int LONGEST = 100_000;
 
     public Size {
-        check("pages", pages, LEAST, MOST);
-        check("ratio", ratio, LEAST_RATIO, Region.RATIO);
+        check("pages", pages, MIN, MAX);
+        check("ratio", ratio, MIN_RATIO, Region.RATIO);
         check("block", block, 1, LARGEST_BLOCK);
         check("ticks", ticks, 1, LONGEST);
     }

@@ -58,9 +58,9 @@ final class WorkloadPrograms {
     private final Workload workload;
     private final Size size;
     private final Random random;
-    private final PolicyTwin ground;
+    private final PolicyTwin twin;
     private final FaultHandler faults;
-    private final List<ShortPin> due = new ArrayList<>();
+    private final List<ShortPin> shortPins = new ArrayList<>();
     private final int[] written = new int[Size.PROGRAMS];
     private boolean anyTagged;
     private long askedTagged;
@@ -81,8 +81,8 @@ final class WorkloadPrograms {
         this.size = size;
         random = new Random(seed * Workload.values().length + workload.ordinal());
         PolicyDesign design = new PolicyDesign(policy);
-        ground = new PolicyTwin(size.bounds(design.claim()), design);
-        faults = new FaultHandler(ground, tagged -> PolicyDesign.frame(policy.target(tagged)));
+        twin = new PolicyTwin(size.bounds(design.claim()), design);
+        faults = new FaultHandler(twin, tagged -> PolicyDesign.frame(policy.target(tagged)));
     }
 
     PolicyMeasurement run() {
@@ -97,13 +97,13 @@ final class WorkloadPrograms {
             wrong = e.divergence();
             at = OpText.of(e.op());
         }
-        PolicyTwin.Usage usage = ground.usage();
+        PolicyTwin.Usage usage = twin.usage();
         return new PolicyMeasurement(
                 policy.name(),
                 policy.how(),
-                policy.strays(),
+                policy.mayTagStorage(),
                 workload,
-                ground.steps(),
+                twin.steps(),
                 usage.idle(),
                 usage.kept(),
                 usage.data(),
@@ -148,7 +148,7 @@ final class WorkloadPrograms {
         Va va = Va.of(random.nextInt(wanted(program)));
         int drawn = random.nextInt(100);
         int until = 1 + tick + random.nextInt(PIN_TICKS);
-        boolean forGood = random.nextInt(LONG_PINS) == 0;
+        boolean longTerm = random.nextInt(LONG_PINS) == 0;
         MmId mm = mm(program);
         if (drawn < workload.exits()) {
             end(mm);
@@ -156,7 +156,7 @@ final class WorkloadPrograms {
         } else if (drawn < workload.exits() + workload.discards()) {
             discard(mm, va);
         } else if (drawn < workload.exits() + workload.discards() + workload.pins()) {
-            pin(mm, va, forGood, until);
+            pin(mm, va, longTerm, until);
         } else {
             access(mm, va);
         }
@@ -171,7 +171,7 @@ final class WorkloadPrograms {
     }
 
     private Machine m() {
-        return ground.machine();
+        return twin.machine();
     }
 
     // ---- one process
@@ -179,15 +179,15 @@ final class WorkloadPrograms {
     private void start(int program, double time) {
         MmId mm = mm(program);
         written[program] = 0;
-        ground.must(new Fork(FIRST, mm));
+        twin.must(new Fork(FIRST, mm));
         int tagged = tagged(program, time);
         if (tagged > 0) {
-            ground.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, true));
+            twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, true));
             firstTagged();
         }
         int rest = wanted(program) - tagged;
         if (rest > 0) {
-            ground.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, false));
+            twin.must(new Mmap(mm, Va.of(tagged), rest, Prot.RW, false));
         }
     }
 
@@ -196,10 +196,10 @@ final class WorkloadPrograms {
     }
 
     private void end(MmId mm) {
-        due.removeIf(pin -> pin.mm().equals(mm));
-        ground.must(new Exit(mm));
+        shortPins.removeIf(pin -> pin.mm().equals(mm));
+        twin.must(new Exit(mm));
         while (m().alive(mm)) {
-            ground.must(new Zap(mm));
+            twin.must(new Zap(mm));
         }
     }
 
@@ -213,10 +213,10 @@ final class WorkloadPrograms {
         becameTagged += m().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
-        ground.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, true));
+        twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, true));
         while (m().mm(mm).call() instanceof Protecting) {
-            if (!(ground.step(new Mprotect.Entry(mm)) instanceof Result.Ok)) {
-                ground.must(new Mprotect.ClearTags(mm));
+            if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
+                twin.must(new Mprotect.ClearTags(mm));
             }
         }
         firstTagged();
@@ -244,9 +244,9 @@ final class WorkloadPrograms {
             return;
         }
         if (m().mm(mm).presentAt(va).prot() != Prot.RW) {
-            ground.must(new Cow.Reuse(mm, va));
+            twin.must(new Cow.Reuse(mm, va));
         }
-        ground.must(tagged ? new Stg(mm, va, 0, 1) : new Store(mm, va, 1));
+        twin.must(tagged ? new Stg(mm, va, 0, 1) : new Store(mm, va, 1));
     }
 
     private boolean allocated(MmId mm, Va va, boolean tagged) {
@@ -254,7 +254,7 @@ final class WorkloadPrograms {
         looked = Math.max(looked, choice.looked());
         askedTagged += tagged ? 1 : 0;
         askedData += tagged ? 0 : 1;
-        if (ground.step(new Fault(mm, va, true, PolicyDesign.frame(choice))) instanceof Result.Ok) {
+        if (twin.step(new Fault(mm, va, true, PolicyDesign.frame(choice))) instanceof Result.Ok) {
             return true;
         }
         refusedTagged += tagged ? 1 : 0;
@@ -284,13 +284,13 @@ final class WorkloadPrograms {
         if (m().mm(mm).pins().has(va)) {
             return;
         }
-        ground.must(new Madvise(mm, va, 1, Advice.DONTNEED));
+        twin.must(new Madvise(mm, va, 1, Advice.DONTNEED));
         while (m().mm(mm).call() != null) {
-            ground.must(new Zap(mm));
+            twin.must(new Zap(mm));
         }
     }
 
-    private void pin(MmId mm, Va va, boolean forGood, int until) {
+    private void pin(MmId mm, Va va, boolean longTerm, int until) {
         Pte.Present entry = m().mm(mm).present(va);
         if (entry == null
                 || entry.waits()
@@ -298,13 +298,13 @@ final class WorkloadPrograms {
                 || m().mm(mm).pins().has(va)) {
             return;
         }
-        if (!forGood) {
-            ground.must(new Storage.Pin(mm, va, true));
-            due.add(new ShortPin(mm, va, until));
-        } else if (refusesLong(ground.step(new Pin(mm, va, true))) && faults.leave(entry.page())) {
+        if (!longTerm) {
+            twin.must(new Storage.Pin(mm, va, true));
+            shortPins.add(new ShortPin(mm, va, until));
+        } else if (refusesLong(twin.step(new Pin(mm, va, true))) && faults.leave(entry.page())) {
             Pte.@Nullable Present again = m().mm(mm).present(va);
             if (again != null && again.prot() == Prot.RW) {
-                ground.step(new Pin(mm, va, true));
+                twin.step(new Pin(mm, va, true));
             }
         }
     }
@@ -314,10 +314,10 @@ final class WorkloadPrograms {
     }
 
     private void unpin(int tick) {
-        for (ShortPin pin : List.copyOf(due)) {
+        for (ShortPin pin : List.copyOf(shortPins)) {
             if (pin.tick() <= tick) {
-                ground.must(new Unpin(pin.mm(), pin.va()));
-                due.remove(pin);
+                twin.must(new Unpin(pin.mm(), pin.va()));
+                shortPins.remove(pin);
             }
         }
     }

@@ -73,7 +73,7 @@ class EveryFaultEndsTest {
     /** One pattern, in a machine of its own. */
     private static final class Case {
         private final Bounds bounds;
-        private final PolicyTwin ground;
+        private final PolicyTwin twin;
         private final int order;
         private final List<Fate> fates;
         private FaultHandler handler;
@@ -89,11 +89,11 @@ class EveryFaultEndsTest {
             bounds = new Bounds(2, STORED + TAGS, DATA + TAGS + OTHER, 1, 1, 2, 2, Profile.DEFAULT)
                     .withOrder(LARGE)
                     .withRegions(List.of(new Region(0, DATA, DATA, TAGS, block, RATIO)));
-            ground = new PolicyTwin(bounds, Designs.reference());
+            twin = new PolicyTwin(bounds, Designs.reference());
             handler = new Troubled();
-            ground.must(new Fork(A, B));
-            ground.must(new Mmap(A, Va.of(0), STORED, Prot.RW, false));
-            ground.must(new Mmap(B, Va.of(0), STORED + TAGS, Prot.RW, false));
+            twin.must(new Fork(A, B));
+            twin.must(new Mmap(A, Va.of(0), STORED, Prot.RW, false));
+            twin.must(new Mmap(B, Va.of(0), STORED + TAGS, Prot.RW, false));
             map(A, order, 0);
             if (!room) {
                 full();
@@ -101,14 +101,14 @@ class EveryFaultEndsTest {
             for (int i = 0; i < fates.size(); i++) {
                 for (int frame = 0; fates.get(i) != Fate.EMPTY && frame < block; frame++) {
                     int at = i * block + frame;
-                    ground.must(new Fault(B, Va.of(STORED + at), true, Pfn.of(DATA + at)));
+                    twin.must(new Fault(B, Va.of(STORED + at), true, Pfn.of(DATA + at)));
                     if (fates.get(i).busy > 0) {
-                        ground.must(new Storage.Pin(B, Va.of(STORED + at), true));
+                        twin.must(new Storage.Pin(B, Va.of(STORED + at), true));
                     }
                 }
             }
             if (pinned) {
-                ground.must(new Storage.Pin(A, Va.of(0), true));
+                twin.must(new Storage.Pin(A, Va.of(0), true));
             }
             tagged();
         }
@@ -117,21 +117,21 @@ class EveryFaultEndsTest {
         private void full() {
             map(B, LARGE, DATA / 2);
             for (int i = 1; order == 0 && i < STORED; i++) {
-                ground.must(new Fault(A, Va.of(i), true, Pfn.of(i)));
+                twin.must(new Fault(A, Va.of(i), true, Pfn.of(i)));
             }
         }
 
         private void map(MmId mm, int size, int frame) {
-            ground.must(
+            twin.must(
                     size == 0
                             ? new Fault(mm, Va.of(0), true, Pfn.of(frame))
                             : new Large.Fault(mm, Va.of(0), size, Pfn.of(frame)));
         }
 
         private void tagged() {
-            ground.must(new Mprotect(A, Va.of(0), 1 << order, Prot.RW, true));
-            while (ground.machine().mm(A).call() instanceof Protecting) {
-                ground.must(new Mprotect.Entry(A));
+            twin.must(new Mprotect(A, Va.of(0), 1 << order, Prot.RW, true));
+            while (twin.machine().mm(A).call() instanceof Protecting) {
+                twin.must(new Mprotect.ChangePte(A));
             }
         }
 
@@ -141,7 +141,7 @@ class EveryFaultEndsTest {
             for (int i = tagged ? DATA / 2 : DATA + TAGS; i < (tagged ? DATA : bounds.pages()); i += 1 << size) {
                 boolean free = true;
                 for (int j = i; j < i + (1 << size); j++) {
-                    free &= ground.machine().free(Pfn.of(j));
+                    free &= twin.machine().free(Pfn.of(j));
                 }
                 if (free) {
                     return Pfn.of(i);
@@ -151,29 +151,29 @@ class EveryFaultEndsTest {
         }
 
         private int blocks() {
-            return ground.machine().blocks(Pfn.of(0)).size();
+            return twin.machine().blocks(Pfn.of(0)).size();
         }
 
         /** Follows the pattern. */
         private class Troubled extends FaultHandler {
             Troubled() {
-                super(ground, Case.this::target);
+                super(twin, Case.this::target);
             }
 
             @Override
-            protected @Nullable Why troubled(Reserving call) {
+            protected @Nullable Why injectedFailure(Reserving call) {
                 if (call.page().index() >= DATA / 2) {
                     return null;
                 }
-                int block = ground.machine().blocks(call.page()).indexOf(call.next());
+                int block = twin.machine().blocks(call.page()).indexOf(call.next());
                 Fate fate = fates.get(block);
                 if (call.tries() < fate.busy) {
                     return null;
                 }
                 int size = bounds.regions().get(0).blockPages();
                 for (int i = block * size; i < (block + 1) * size; i++) {
-                    if (ground.machine().mm(B).pins().has(Va.of(STORED + i))) {
-                        ground.must(new Unpin(B, Va.of(STORED + i)));
+                    if (twin.machine().mm(B).pins().has(Va.of(STORED + i))) {
+                        twin.must(new Unpin(B, Va.of(STORED + i)));
                     }
                 }
                 return fate.then;
@@ -183,9 +183,9 @@ class EveryFaultEndsTest {
         /** As v2 did: the entry stays as it is, the access is tried again, and faults again. */
         private final class Replayed extends Troubled {
             @Override
-            protected End elsewhere(MmId mm, Va va, Pfn page) {
-                ground.must(new Migrate.Finish(page));
-                if (ground.steps() > 10L * most(bounds, blocks())) {
+            protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
+                twin.must(new Migrate.Finish(page));
+                if (twin.steps() > 10L * most(bounds, blocks())) {
                     throw new EndlessException();
                 }
                 return handle(mm, va);
@@ -200,19 +200,19 @@ class EveryFaultEndsTest {
         /** One fault; the pins that a pattern lets go are no steps of it. */
         End fault(int blocks) {
             int pins = pins();
-            long before = ground.steps();
+            long before = twin.steps();
             End end = handler.handle(A, Va.of(0));
-            long steps = ground.steps() - before - (pins - pins());
+            long steps = twin.steps() - before - (pins - pins());
             assertThat(steps).as("steps of a fault").isLessThanOrEqualTo(FaultHandler.most(bounds, blocks));
-            assertThat(ground.machine().mm(A).call()).isNull();
-            assertThat(ground.machine().folios().any(folio -> folio.locked()))
+            assertThat(twin.machine().mm(A).call()).isNull();
+            assertThat(twin.machine().folios().any(folio -> folio.locked()))
                     .as("all is unlocked")
                     .isFalse();
             return end;
         }
 
         private int pins() {
-            return ground.machine().mm(B).pins().size();
+            return twin.machine().mm(B).pins().size();
         }
     }
 
@@ -265,7 +265,7 @@ class EveryFaultEndsTest {
                 assertThat(end)
                         .as("%s, pinned %s, room %s", fates, pinned, room)
                         .isEqualTo(expected(fates, pinned, room));
-                boolean waits = one.ground.machine().mm(A).presentAt(Va.of(0)).waits();
+                boolean waits = one.twin.machine().mm(A).presentAt(Va.of(0)).waits();
                 assertThat(waits).as("where it moved there is storage").isEqualTo(end == End.SIGNAL);
                 ends.merge(end, 1, Integer::sum);
             }
@@ -277,22 +277,22 @@ class EveryFaultEndsTest {
     @CsvSource({"true, true, SIGNAL", "true, false, SIGNAL", "false, true, MOVED", "false, false, SIGNAL"})
     void soDoesAFaultOnAPageThatIsTagStorage(boolean pinned, boolean room, End end) {
         Case one = new Case(1, 0, List.of(Fate.EMPTY), false, true);
-        PolicyTwin ground = one.ground;
+        PolicyTwin twin = one.twin;
         for (int i = 1; !room && i < DATA; i++) {
             boolean ours = i < STORED;
-            ground.must(new Fault(ours ? A : B, Va.of(i % STORED), true, Pfn.of(i)));
+            twin.must(new Fault(ours ? A : B, Va.of(i % STORED), true, Pfn.of(i)));
         }
         Va va = Va.of(STORED + 3);
-        ground.must(new Fault(B, va, true, Pfn.of(DATA + 3)));
+        twin.must(new Fault(B, va, true, Pfn.of(DATA + 3)));
         if (pinned) {
-            ground.must(new Storage.Pin(B, va, true));
+            twin.must(new Storage.Pin(B, va, true));
         }
-        ground.must(new Mprotect(B, va, 1, Prot.RW, true));
-        ground.must(new Mprotect.Entry(B));
-        assertThat(ground.machine().mm(B).presentAt(va).waits()).isTrue();
-        long before = ground.steps();
+        twin.must(new Mprotect(B, va, 1, Prot.RW, true));
+        twin.must(new Mprotect.ChangePte(B));
+        assertThat(twin.machine().mm(B).presentAt(va).waits()).isTrue();
+        long before = twin.steps();
         assertThat(one.handler.handle(B, va)).isEqualTo(end);
-        assertThat(ground.steps() - before).isLessThanOrEqualTo(FaultHandler.most(one.bounds, 1));
+        assertThat(twin.steps() - before).isLessThanOrEqualTo(FaultHandler.most(one.bounds, 1));
     }
 
     @Test
@@ -300,7 +300,7 @@ class EveryFaultEndsTest {
         Case one = new Case(1, 0, List.of(Fate.PINNED), false, true);
         assertThat(one.fault(1)).isEqualTo(End.MOVED);
         assertThat(one.handler.tries()).isEqualTo(Storage.TRIES).isEqualTo(3);
-        assertThat(one.ground.machine().mm(B).pins().size())
+        assertThat(one.twin.machine().mm(B).pins().size())
                 .as("what does not move is where it was")
                 .isEqualTo(1);
     }
@@ -330,8 +330,8 @@ class EveryFaultEndsTest {
     @Test
     void theFailuresAreThoseOfTheSpecification() {
         Case one = new Case(1, 0, List.of(Fate.PINNED), false, true);
-        one.ground.must(new Storage.Reserve(A, Va.of(0)));
-        assertThat(one.ground.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
+        one.twin.must(new Storage.Reserve(A, Va.of(0)));
+        assertThat(one.twin.step(new Storage.Fail(A, Why.BUSY))).isInstanceOf(Result.Failed.class);
         assertThat(Why.values()).containsExactly(Why.BUSY, Why.SIGNAL, Why.NOMEM);
     }
 }

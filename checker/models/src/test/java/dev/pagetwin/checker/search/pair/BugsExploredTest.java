@@ -45,8 +45,8 @@ class BugsExploredTest {
     /** The shortest run that shows the bug; the catalogue says how long it is. */
     static List<Op> found(SeededBug bug) throws IOException {
         int steps = bug.shortest();
-        Question question = Question.all(preset(bug), bug.design(), bug.design().keepsRecordsBySlot())
-                .wanting(bug::shownBy)
+        Question question = Question.all(preset(bug), bug.design(), bug.design().savesTagsBySlot())
+                .onlyMatching(bug::shownBy)
                 .within(steps);
         List<Op> failing = Exploration.of(question, Options.defaults()).failing();
         assertThat(failing).as(bug.id()).isNotNull().hasSize(steps);
@@ -57,7 +57,7 @@ class BugsExploredTest {
     void symmetryMakesNoBugLonger() throws IOException {
         for (String id : List.of("cow-reuses-shared-page", "free-keeps-flag", "failed-save-leaks-tags")) {
             SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
-            Question off = Question.all(preset(bug), bug.design(), false).wanting(bug::shownBy);
+            Question off = Question.all(preset(bug), bug.design(), false).onlyMatching(bug::shownBy);
             assertThat(Exploration.of(off, Options.defaults()).failing()).as(id).hasSize(bug.shortest());
         }
     }
@@ -65,9 +65,9 @@ class BugsExploredTest {
     @Test
     void aFileIsProvenOrMadeShorter() throws IOException {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named("fork-keeps-write"));
-        List<Op> failing = Objects.requireNonNull(
-                Exploration.of(Question.all(preset(bug), bug.design(), true).wanting(bug::shownBy), Options.defaults())
-                        .failing());
+        List<Op> failing = Objects.requireNonNull(Exploration.of(
+                        Question.all(preset(bug), bug.design(), true).onlyMatching(bug::shownBy), Options.defaults())
+                .failing());
         Counterexample shortest = Hunt.shortest(bug.design(), bug, preset(bug), failing);
         assertThat(shortest.minimal().text()).isEqualTo(bug.shortest() + " steps, shortest possible");
         assertThat(bug.shownBy(shortest.divergence())).isTrue();

@@ -76,7 +76,7 @@ class CountsLarge extends CountsTest {
     @CsvSource({"tiny-adi, 221304, 2355104, 44"})
     void repairedAdiAgreesInLargerPresets(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
-        check(explored(name, repaired, repaired.keepsRecordsBySlot(), Options.defaults()), states, transitions, depth);
+        check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
     }
 
     @ParameterizedTest

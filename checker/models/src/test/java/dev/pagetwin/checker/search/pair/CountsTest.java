@@ -58,7 +58,7 @@ class CountsTest {
     /** The rejections that were given, declared or not. */
     private static List<String> given(ExplorationResult explored) {
         String group = "rejected ";
-        return explored.census().entrySet().stream()
+        return explored.coverageCounts().entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith(group) && entry.getValue() > 0)
                 .map(entry -> entry.getKey().substring(group.length()))
                 .toList();
@@ -159,7 +159,7 @@ class CountsTest {
     })
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
-        check(explored(name, repaired, repaired.keepsRecordsBySlot(), Options.defaults()), states, transitions, depth);
+        check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
     }
 
     @ParameterizedTest
@@ -190,7 +190,7 @@ class CountsTest {
         for (ExplorationResult other : List.of(saved, resumed)) {
             check(other, 20878, 221642, 29);
             assertThat(other.outcome().levels()).isEqualTo(single.outcome().levels());
-            assertThat(other.census()).isEqualTo(single.census());
+            assertThat(other.coverageCounts()).isEqualTo(single.coverageCounts());
             assertThat(other.taken()).isEqualTo(single.taken());
         }
     }
@@ -208,14 +208,16 @@ class CountsTest {
     @Test
     void whatAPresetLeavesInIsTakenAndPremisesAreMet() throws IOException {
         ExplorationResult fork = explored("tiny-fork", Designs.reference(), true, Options.defaults());
-        assertThat(fork.taken()).containsKeys("fork", "fork.entry").doesNotContainKey("swapoff");
-        assertThat(fork.taken().get("fork.entry")).isPositive();
-        assertThat(fork.census().get("premise NoLostTags")).isPositive();
-        assertThat(fork.census().get("premise FlagAfterTags")).isPositive();
-        assertThat(fork.census().get("premise ContpteBlockIsWhole")).isZero();
-        assertThat(fork.census().get("overlap swapping-in with swapping-in")).isPositive();
-        assertThat(fork.census().get("overlap copying with swapoff")).isZero();
-        assertThat(fork.census().get("rejected fork mm-exists")).isPositive();
-        assertThat(fork.census().get("rejected store out-of-range")).isZero();
+        assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
+        assertThat(fork.taken().get("fork.copy-pte")).isPositive();
+        assertThat(fork.coverageCounts().get("precondition NoLostTags")).isPositive();
+        assertThat(fork.coverageCounts().get("precondition FlagAfterTags")).isPositive();
+        assertThat(fork.coverageCounts().get("precondition ContpteBlockIsWhole"))
+                .isZero();
+        assertThat(fork.coverageCounts().get("race swapping-in with swapping-in"))
+                .isPositive();
+        assertThat(fork.coverageCounts().get("race copying with swapoff")).isZero();
+        assertThat(fork.coverageCounts().get("rejected fork mm-exists")).isPositive();
+        assertThat(fork.coverageCounts().get("rejected store out-of-range")).isZero();
     }
 }

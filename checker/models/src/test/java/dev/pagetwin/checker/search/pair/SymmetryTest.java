@@ -153,28 +153,28 @@ class SymmetryTest {
             if (kernel != null && boot != null) {
                 kernel.restore(boot.unpacked(words, own, words.length - own));
             }
-            states.add(state(machine, judge == null ? null : judge.residue()));
+            states.add(state(machine, judge == null ? null : judge.hiddenState()));
         }
         return states;
     }
 
-    private static State state(Machine machine, @Nullable HiddenState residue) {
+    private static State state(Machine machine, @Nullable HiddenState hiddenState) {
         Bounds b = machine.bounds();
         List<String> frames = new ArrayList<>();
         List<String> slots = new ArrayList<>();
         for (int frame = 0; frame < b.pages(); frame++) {
             StringBuilder text = new StringBuilder();
-            for (int granule = 0; residue != null && granule < b.granules(); granule++) {
-                text.append(residue.tag(frame, granule));
+            for (int granule = 0; hiddenState != null && granule < b.granules(); granule++) {
+                text.append(hiddenState.tag(frame, granule));
             }
             frames.add(text.toString());
         }
         for (int slot = 0; slot < b.slots(); slot++) {
             StringBuilder text = new StringBuilder();
-            if (residue != null) {
-                text.append(residue.data(slot)).append(residue.kept(slot) ? 'r' : '-');
-                for (int granule = 0; residue.kept(slot) && granule < b.granules(); granule++) {
-                    text.append(residue.record(slot, granule));
+            if (hiddenState != null) {
+                text.append(hiddenState.data(slot)).append(hiddenState.kept(slot) ? 'r' : '-');
+                for (int granule = 0; hiddenState.kept(slot) && granule < b.granules(); granule++) {
+                    text.append(hiddenState.record(slot, granule));
                 }
             }
             slots.add(text.toString());

@@ -63,7 +63,7 @@ class ComparisonTest {
 
     @Test
     void whoeverKeepsTaggedPagesFromAllCmaRefusesSomeThatOthersPlace() {
-        assertThat(row(Workload.EVERYTHING, "cma-apart").refusedTagged())
+        assertThat(row(Workload.EVERYTHING, "cma-separate").refusedTagged())
                 .isGreaterThan(row(Workload.EVERYTHING, "cma-shared").refusedTagged());
     }
 
@@ -95,7 +95,7 @@ class ComparisonTest {
                 .hasSize(9);
         assertThat(Policies.ALL.stream()
                         .map(policy -> policy.get())
-                        .filter(Policy::strays)
+                        .filter(Policy::mayTagStorage)
                         .map(Policy::name))
                 .containsExactly("numa");
     }

@@ -87,8 +87,9 @@ class CountsOnSparkTest extends CountsLarge {
     @MethodSource("someBugs")
     void aBugHasTheTraceThatItHasHere(SeededBug bug) throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
-        Question question =
-                Question.all(preset, bug.design(), true).wanting(bug::shownBy).within(bug.shortest());
+        Question question = Question.all(preset, bug.design(), true)
+                .onlyMatching(bug::shownBy)
+                .within(bug.shortest());
         ExplorationResult local = Exploration.of(question, Options.defaults());
         ExplorationResult spark = answer(question, bug.id(), here.cluster());
         assertThat(spark.failing()).hasSize(bug.shortest()).isEqualTo(local.failing());

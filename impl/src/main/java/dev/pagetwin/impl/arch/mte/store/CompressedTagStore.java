@@ -14,7 +14,7 @@ public final class CompressedTagStore implements SavedTagStore {
     private static final int[] SIZES = {8, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536};
     private static final int INLINE_BITS = 62;
     private static final int CODE = 1;
-    private static final int PIECE = 2;
+    private static final int OBJECT = 2;
 
     private final int tagBytes;
     private final TagRuns runs;
@@ -55,20 +55,20 @@ public final class CompressedTagStore implements SavedTagStore {
     private long laid(byte[] packed, int bits) {
         int size = (bits + 7) >> 3;
         int at = 0;
-        while (at < classes.length && classes[at].pieceBytes() < size) {
+        while (at < classes.length && classes[at].objectBytes() < size) {
             at++;
         }
         Slab slab = slab(at);
-        int piece = slab.take();
-        byte[] chunk = slab.chunk(piece);
-        int begin = slab.at(piece);
+        int object = slab.take();
+        byte[] chunk = slab.chunk(object);
+        int begin = slab.at(object);
         if (slab == raw) {
             System.arraycopy(packed, 0, chunk, begin, tagBytes);
         } else {
             runs.write(chunk, begin);
-            Arrays.fill(chunk, begin + size, begin + slab.pieceBytes(), (byte) 0);
+            Arrays.fill(chunk, begin + size, begin + slab.objectBytes(), (byte) 0);
         }
-        return (long) piece << 8 | (long) at << 2 | PIECE;
+        return (long) object << 8 | (long) at << 2 | OBJECT;
     }
 
     private Slab slab(int at) {
@@ -76,7 +76,7 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     private void release(long value) {
-        if ((value & 3) == PIECE) {
+        if ((value & 3) == OBJECT) {
             slab((int) value >>> 2 & 0x3f).give((int) (value >>> 8));
         } else if (value != 0) {
             inlined--;
@@ -99,11 +99,11 @@ public final class CompressedTagStore implements SavedTagStore {
             return true;
         }
         Slab slab = slab((int) value >>> 2 & 0x3f);
-        int piece = (int) (value >>> 8);
+        int object = (int) (value >>> 8);
         if (slab == raw) {
-            System.arraycopy(slab.chunk(piece), slab.at(piece), packedOut, 0, tagBytes);
+            System.arraycopy(slab.chunk(object), slab.at(object), packedOut, 0, tagBytes);
         } else {
-            runs.decode(slab.chunk(piece), slab.at(piece), slab.pieceBytes(), packedOut);
+            runs.decode(slab.chunk(object), slab.at(object), slab.objectBytes(), packedOut);
         }
         return true;
     }
@@ -136,8 +136,8 @@ public final class CompressedTagStore implements SavedTagStore {
     /** Counts 8 bytes for an inline encoding and the size class for a slab object. */
     @Override
     public long payloadBytes() {
-        long pieces = raw.payloadBytes()
+        long objects = raw.payloadBytes()
                 + Arrays.stream(classes).mapToLong(Slab::payloadBytes).sum();
-        return pieces + (long) inlined * Long.BYTES;
+        return objects + (long) inlined * Long.BYTES;
     }
 }

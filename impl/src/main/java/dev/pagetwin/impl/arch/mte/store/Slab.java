@@ -15,7 +15,7 @@ final class Slab {
     private static final int NONE = -1;
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
-    private final int pieceBytes;
+    private final int objectBytes;
     private final int stride;
     private final int shift;
     private byte[] @Nullable [] chunks = new byte[0][];
@@ -24,9 +24,9 @@ final class Slab {
     private int fresh;
     private int used;
 
-    Slab(int pieceBytes) {
-        this.pieceBytes = pieceBytes;
-        this.stride = Math.max(pieceBytes, Integer.BYTES);
+    Slab(int objectBytes) {
+        this.objectBytes = objectBytes;
+        this.stride = Math.max(objectBytes, Integer.BYTES);
         this.shift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK / stride));
     }
 
@@ -34,9 +34,9 @@ final class Slab {
     int take() {
         used++;
         if (free != NONE) {
-            int piece = free;
-            free = (int) INT.get(chunk(piece), at(piece));
-            return piece;
+            int object = free;
+            free = (int) INT.get(chunk(object), at(object));
+            return object;
         }
         if (fresh == held << shift) {
             grow();
@@ -52,28 +52,28 @@ final class Slab {
     }
 
     /** Frees an object. */
-    void give(int piece) {
-        INT.set(chunk(piece), at(piece), free);
-        free = piece;
+    void give(int object) {
+        INT.set(chunk(object), at(object), free);
+        free = object;
         used--;
     }
 
     /** The chunk that contains the object. */
-    byte[] chunk(int piece) {
-        byte[] chunk = chunks[piece >>> shift];
+    byte[] chunk(int object) {
+        byte[] chunk = chunks[object >>> shift];
         if (chunk == null) {
-            throw new IllegalStateException("slab object " + piece + " was never allocated");
+            throw new IllegalStateException("slab object " + object + " was never allocated");
         }
         return chunk;
     }
 
     /** The object's byte offset in its chunk. */
-    int at(int piece) {
-        return (piece & (1 << shift) - 1) * stride;
+    int at(int object) {
+        return (object & (1 << shift) - 1) * stride;
     }
 
-    int pieceBytes() {
-        return pieceBytes;
+    int objectBytes() {
+        return objectBytes;
     }
 
     void clear() {
@@ -89,6 +89,6 @@ final class Slab {
     }
 
     long payloadBytes() {
-        return (long) used * pieceBytes;
+        return (long) used * objectBytes;
     }
 }

@@ -17,16 +17,16 @@ public class SlabTagStore implements SavedTagStore {
 
     @Override
     public boolean put(long key, byte[] packed) {
-        int piece = piece(key);
-        if (piece < 0) {
-            piece = slab.take();
-            index.put(key, piece + 1);
+        int object = object(key);
+        if (object < 0) {
+            object = slab.take();
+            index.put(key, object + 1);
         }
-        System.arraycopy(packed, 0, slab.chunk(piece), slab.at(piece), tagBytes);
+        System.arraycopy(packed, 0, slab.chunk(object), slab.at(object), tagBytes);
         return true;
     }
 
-    private int piece(long key) {
+    private int object(long key) {
         return (int) index.get(key) - 1;
     }
 
@@ -37,20 +37,20 @@ public class SlabTagStore implements SavedTagStore {
 
     @Override
     public boolean get(long key, byte[] packedOut) {
-        int piece = piece(key);
-        if (piece < 0) {
+        int object = object(key);
+        if (object < 0) {
             return false;
         }
-        System.arraycopy(slab.chunk(piece), slab.at(piece), packedOut, 0, tagBytes);
+        System.arraycopy(slab.chunk(object), slab.at(object), packedOut, 0, tagBytes);
         return true;
     }
 
     @Override
     public void remove(long key) {
-        int piece = piece(key);
-        if (piece >= 0) {
+        int object = object(key);
+        if (object >= 0) {
             forget(key);
-            slab.give(piece);
+            slab.give(object);
         }
     }
 
