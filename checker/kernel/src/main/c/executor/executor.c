@@ -12,9 +12,9 @@
 
 #include "state.h"
 
-#include "system.h"
-
 #include "access.h"
+
+#include "system.h"
 
 #include "calls.h"
 
@@ -38,7 +38,7 @@ void start(u64 *stack)
 
 	for (;;) {
 		self->message.result.value = page_size;
-		send(self, MESSAGE_READY, sizeof(struct result));
+		offer_snapshot(self, MESSAGE_READY);
 		shared->request = self->message.request;
 		switch (shared->request.type) {
 		case REQUEST_RUN:
@@ -50,8 +50,8 @@ void start(u64 *stack)
 		case REQUEST_READ:
 			send_file(self, shared->request.path);
 			break;
-		case REQUEST_REARM_WARNINGS:
-			echo(DEBUGFS "clear_warn_once", "1");
+		case REQUEST_SCRIBBLE:
+			scribble_memory(shared->request.argument);
 			break;
 		}
 	}

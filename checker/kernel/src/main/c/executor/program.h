@@ -100,8 +100,7 @@ static void run_call(struct thread *self, long prepared)
 		schedule(self);
 	if (injector > 0)
 		print(injector, "%d", call->fail_nth);
-	if (shared->request.profile)
-		send(self, MESSAGE_BEGIN, 0);
+	send(self, MESSAGE_BEGIN, 0);
 	result.start = now();
 	result.value = result.value ?: make_call(self);
 	result.end = now();
@@ -159,9 +158,11 @@ static struct thread *advance(struct thread *self)
 {
 	shared->next += 1 + shared->race_length;
 	shared->race_length = 0;
-	return shared->next < shared->request.calls
-	               ? &shared->processes[fetch(self, shared->next)->mm].main
-	               : NULL;
+	self->index = shared->next;
+	offer_snapshot(self, MESSAGE_STEP);
+	/* Beyond the last call, the host answers with the setup. */
+	shared->ended = self->message.call.type == CALL_SETUP;
+	return shared->ended ? NULL : &shared->processes[self->message.call.mm].main;
 }
 
 static void run_process(void *argument)
@@ -181,7 +182,7 @@ static void run_process(void *argument)
 		spawn(CLONE_VM | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD,
 		      &process->racer.message, run_racer, &process->racer);
 	}
-	while (shared->next < shared->request.calls) {
+	while (!shared->ended) {
 		long prepared;
 
 		if (next != self) {
@@ -253,7 +254,7 @@ static int reap(struct thread *self, int pid, int wait_status)
 {
 	struct process *process;
 
-	if (shared->next >= shared->request.calls)
+	if (shared->ended)
 		return 0;
 	self->index = shared->next;
 	process = &shared->processes[fetch(self, shared->next)->mm];
@@ -323,6 +324,7 @@ static void run_program(struct thread *self)
 	self->index = 0;
 	shared->setup = *fetch(self, 0);
 	shared->next = 0;
+	shared->ended = 0;
 	shared->race_length = 0;
 	shared->race_done = 0;
 	result = apply_setup(&shared->setup);

@@ -136,7 +136,10 @@ static void exchange(struct message *message)
 		print(1, "%s", user_settings[message->index].path);
 		print(1, "\n");
 		break;
+	case MESSAGE_STEP:
 	case MESSAGE_FETCH:
+		if (message->index >= (u32)shared->request.calls)
+			message->index = 0;
 		message->call = (run->scribbling ? scribble : program)[message->index];
 		message->call.len = message->call.len ?: 1;
 		message->call.granules = message->call.granules ?: 1;
@@ -292,6 +295,7 @@ void start(u64 *stack)
 		conclude("ok", "the program is for another page size");
 	if (tainted())
 		conclude("ok", "the kernel reported a bug before the test");
+	scribble_memory(1);
 	run_round(1);
 	if (!judged_runs)
 		conclude("ok", *run->abandoned ? run->abandoned : "no run reached a check");

@@ -79,6 +79,7 @@ static struct shared {
 	int file;
 	int device_was_mapped;
 	int next;
+	int ended;
 	int completed;
 	int race_length;
 	int race_done;
@@ -104,6 +105,15 @@ static void send(struct thread *self, int type, int size)
 	self->message.index = self->index;
 	self->message.size = size;
 	exchange(&self->message);
+}
+
+/* Sends a message at which the host may save the guest. With two CPUs that ends this one's turn, so
+ * the turn ends here in any case, and a save changes nothing. */
+static void offer_snapshot(struct thread *self, int type)
+{
+	asm volatile("yield");
+	send(self, type, 0);
+	asm volatile("yield");
 }
 
 static u64 address_of(int page)

@@ -16,6 +16,7 @@ enum {
 	TINY_SWAP_PAGES = 6,
 	SOURCE_SIZE = 4 << 20,
 	SWAP_FILE_SIZE = 1 << 20,
+	SCRIBBLE_SIZE = 8 << 20,
 	SPARE_SWAP = ARG_SWAP_ONE_SLOT + 1
 };
 
@@ -40,6 +41,43 @@ static void attach_loop(const char *device, int file)
 	sys(close, file);
 }
 
+/* Data that no new page may show. */
+static void fill_stale(void *start, u64 size)
+{
+	for (struct granule *granule = start; size; size -= sizeof(*granule))
+		*granule++ = granule_of(STALE_DATA);
+}
+
+/* The plugin fills all memory before the boot. This fills the pages that the boot has used and
+ * freed, which are the first that a program gets. */
+static void scribble_memory(int with_tags)
+{
+	u8 *start = (u8 *)sys(mmap, 0, SCRIBBLE_SIZE,
+	                      PROT_READ | PROT_WRITE | (with_tags ? PROT_MTE : 0),
+	                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1);
+
+	if (status((long)start))
+		return;
+	fill_stale(start, SCRIBBLE_SIZE);
+	for (u64 at = 0; with_tags && at < SCRIBBLE_SIZE; at += GRANULE_SIZE)
+		stg((u64)start + at, STALE_TAG);
+	sys(munmap, start, SCRIBBLE_SIZE);
+}
+
+/* A slot that is read without having been written then has wrong data. */
+static void fill_swap_file(int fd, u64 size)
+{
+	u64 step = 16 * page_size;
+	void *stale =
+		(void *)sys(mmap, 0, step, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
+
+	fill_stale(stale, step);
+	sys(ftruncate, fd, size);
+	for (u64 at = page_size; at < size; at += step)
+		sys(pwrite, fd, stale, size - at < step ? size - at : step, at);
+	sys(munmap, stale, step);
+}
+
 static void make_swap(int device)
 {
 	static const char magic[] = "SWAPSPACE2";
@@ -58,7 +96,7 @@ static void make_swap(int device)
 	} else if (device >= ARG_SWAP_LOOP && device != ARG_SWAP_ONE_SLOT) {
 		format(path, "/ram/%s", swap_devices[device]);
 		fd = open(path, O_RDWR | O_CREAT);
-		sys(ftruncate, fd, pages * page_size);
+		fill_swap_file(fd, pages * page_size);
 		attach_loop(swap_path(path, device), fd);
 	}
 	fd = open(swap_path(path, device), O_RDWR);

@@ -18,6 +18,7 @@
 #include "protocol.h"
 
 #include "qemu.h"
+#include "snapshot.h"
 
 enum {
 	MAX_BLOCKS = 1 << 19,
@@ -48,7 +49,8 @@ enum {
 	PTE_READ_ONLY = 1 << 7
 };
 
-#define RAM_BASE 0x40000000UL
+#define HVC 0xd4000002
+#define PSCI_SYSTEM_RESET 0x84000009
 #define ADDRESS_MASK ((1UL << 48) - 1)
 
 struct counters {
@@ -71,7 +73,10 @@ static struct counters *counters;
 /* Instructions since the request began. */
 static u64 work;
 static struct block blocks[MAX_BLOCKS];
-static u32 block_count, reported_blocks;
+static u32 block_count;
+/* The blocks that have run in this request, in the order of their first run. */
+static u32 reached[MAX_BLOCKS];
+static u32 reached_count, reported_count;
 static struct request request;
 static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
@@ -79,11 +84,15 @@ static u8 marks[TEXT_INSTRUCTIONS / 8];
 /* The last stays empty. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
+/* What this QEMU lacks for snapshots, or NULL. */
+static const char *lacking;
+/* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
+static int repeating;
 static int profiled_call;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
 
-static void fail(const char *why)
+void fail(const char *why)
 {
 	fprintf(stderr, "pagetwin plugin: %s\n", why);
 	_exit(1);
@@ -102,15 +111,6 @@ static void receive(void *to, size_t size)
 {
 	if (size && fread(to, size, 1, stdin) != 1)
 		_exit(0);
-}
-
-static u64 read_register(int which)
-{
-	static struct array *bytes;
-
-	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
-	qemu_plugin_read_register(registers[which], bytes);
-	return *(u64 *)bytes->data;
 }
 
 static void find_registers(void)
@@ -135,6 +135,36 @@ static void find_registers(void)
 		fail("this QEMU does not show the system registers");
 }
 
+static u64 read_register(int which)
+{
+	static struct array *bytes;
+
+	if (!bytes)
+		find_registers();
+	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
+	qemu_plugin_read_register(registers[which], bytes);
+	return *(u64 *)bytes->data;
+}
+
+/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. */
+static void fill_holes(int fd)
+{
+	static u8 pattern[1 << 18];
+	long hole = 0;
+
+	memset(pattern, STALE_DATA, sizeof(pattern));
+	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && (u64)hole < node_size) {
+		long data = lseek(fd, hole, SEEK_DATA);
+		u64 size = (data < 0 ? node_size : (u64)data) - hole;
+		long written =
+			pwrite(fd, pattern, size < sizeof(pattern) ? size : sizeof(pattern), hole);
+
+		if (written <= 0)
+			fail("cannot fill the guest's memory");
+		hole += written;
+	}
+}
+
 /* Plugins cannot write to guest memory. Its memfds are open in this process, in the order of the
  * NUMA nodes. */
 static void map_memory(void)
@@ -150,11 +180,16 @@ static void map_memory(void)
 		    fstat(fd, &file))
 			continue;
 		node_size = file.st_size;
-		nodes[found] = mmap(NULL, node_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+		fill_holes(fd);
+		nodes[found] =
+			lacking ? mmap(NULL, node_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)
+				: snapshot_ram(found);
 		found += nodes[found] != MAP_FAILED;
 	}
 	if (found < NODES)
 		fail("cannot map the guest's memory");
+	if (!lacking)
+		snapshot_fill_tags(STALE_TAG);
 }
 
 static void *physical(u64 address)
@@ -175,10 +210,6 @@ static struct tables tables_of(int ttbr)
 	static const int page_bits[] = { 12, 16, 14, 12 };
 	u64 tcr;
 
-	if (!node_size) {
-		find_registers();
-		map_memory();
-	}
 	tcr = read_register(TCR);
 	return (struct tables){
 		/* With 16K pages and 48 address bits, the root has only two entries. */
@@ -232,37 +263,94 @@ static void emit_page_tables(const struct tables *tables, const struct message *
 	emit(MESSAGE_PAGE_TABLES, message->index, entries, count * sizeof(*entries));
 }
 
-static void emit_coverage(void)
+/* Sends the blocks that have first run since the last such message. */
+static void emit_coverage(int call)
 {
-	static struct block ran[MAX_BLOCKS];
+	static struct block fresh[MAX_BLOCKS];
 	int count = 0;
 
-	for (u32 i = 0; i < block_count; i++) {
-		if (counters->ran[i])
-			ran[count++] = blocks[i];
-		counters->ran[i] = 0;
-	}
-	emit(MESSAGE_COVERAGE, 0, ran, count * sizeof(*ran));
-	emit(MESSAGE_WORK, 0, &work, sizeof(work));
-	work = 0;
+	while (reported_count < reached_count)
+		fresh[count++] = blocks[reached[reported_count++]];
+	emit(MESSAGE_COVERAGE, call, fresh, count * sizeof(*fresh));
 }
 
-static void next_request(struct message *message)
+/* Ends the answer to a request with a message of this type. */
+static void finish_request(int type, const void *payload, int size)
 {
-	booted = 1;
-	if (request.type != REQUEST_READ)
-		emit_coverage();
-	emit(MESSAGE_READY, 0, &message->result, sizeof(message->result));
+	emit_coverage(NO_CALL);
+	for (u32 i = 0; i < reached_count; i++)
+		counters->ran[reached[i]] = 0;
+	reached_count = 0;
+	reported_count = 0;
+	emit(MESSAGE_WORK, 0, &work, sizeof(work));
+	work = 0;
+	emit(type, 0, payload, size);
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
 	 * printed. */
 	fputc(END_OF_CONSOLE, stderr);
-	receive(&request, sizeof(request));
-	receive(calls, request.calls * sizeof(*calls));
-	message->request = request;
 }
 
-static void on_hypercall(unsigned int cpu, void *unused)
+/* A save or a restore has no answer, and does not return. */
+static void next_request(unsigned int cpu, void *host_pc)
+{
+	receive(&request, sizeof(request));
+	receive(calls, request.calls * sizeof(*calls));
+	repeating = request.type == REQUEST_SAVE || request.type == REQUEST_RESTORE;
+	if (repeating)
+		counters->instructions = 0;
+	if (request.type == REQUEST_SAVE)
+		snapshot_save(cpu, request.argument, host_pc);
+	if (request.type == REQUEST_RESTORE)
+		snapshot_restore(cpu, request.argument);
+}
+
+/* The guest cannot go on. The host either restores it, or ends QEMU. */
+static void stop_guest(unsigned int cpu, int type, const void *payload, int size)
+{
+	work += counters->instructions;
+	counters->points_left = 0;
+	finish_request(type, payload, size);
+	next_request(cpu, NULL);
+	fail("found a request for a guest that has stopped");
+}
+
+static void answer(unsigned int cpu, const struct tables *tables, struct message *message)
+{
+	switch (message->type) {
+	case MESSAGE_READY:
+		message->request = request;
+		break;
+	case MESSAGE_FETCH_SETTING:
+		message->setting = settings[message->index % (MAX_SETTINGS + 1)];
+		break;
+	case MESSAGE_STEP:
+	case MESSAGE_FETCH:
+		message->call = calls[message->index < (u32)request.calls ? message->index : 0];
+		break;
+	case MESSAGE_PAGE_TABLES:
+		emit_page_tables(tables, message);
+		break;
+	case MESSAGE_BEGIN:
+		if (!request.profile)
+			break;
+		profiled_call = message->index;
+		counters->points_left = MAX_POINTS;
+		memset(visits, 0, sizeof(visits));
+		break;
+	case MESSAGE_STALL:
+		stop_guest(cpu, MESSAGE_STALL, NULL, 0);
+		break;
+	default:
+		if (message->size <= sizeof(message->text))
+			emit(message->type, message->index, message->text, message->size);
+		if (message->type == MESSAGE_RESULT)
+			emit_coverage(message->index);
+	}
+}
+
+/* rest is the number of instructions from this one to the end of its block. */
+static void on_hypercall(unsigned int cpu, void *rest)
 {
 	struct tables tables = tables_of(TTBR0);
 	u64 address = read_register(X0);
@@ -272,31 +360,25 @@ static void on_hypercall(unsigned int cpu, void *unused)
 	if (!message || message->done)
 		return;
 	counters->points_left = 0;
-	work += counters->instructions;
-	counters->instructions = 0;
-	if (message->type == MESSAGE_READY) {
-		next_request(message);
-	} else if (message->type == MESSAGE_FETCH_SETTING) {
-		message->setting = settings[message->index % (MAX_SETTINGS + 1)];
-	} else if (message->type == MESSAGE_FETCH) {
-		message->call = calls[message->index % MAX_CALLS];
-	} else if (message->type == MESSAGE_PAGE_TABLES) {
-		emit_page_tables(&tables, message);
-	} else if (message->type == MESSAGE_BEGIN) {
-		profiled_call = message->index;
-		counters->points_left = MAX_POINTS;
-		memset(visits, 0, sizeof(visits));
-	} else if (message->size <= sizeof(message->text)) {
-		emit(message->type, message->index, message->text, message->size);
+	work += counters->instructions - (u64)rest;
+	counters->instructions = (u64)rest;
+	if (message->type == MESSAGE_READY ||
+	    (message->type == MESSAGE_STEP &&
+	     (repeating || message->index == (u32)request.argument))) {
+		booted = 1;
+		if (!repeating)
+			finish_request(message->type, &message->result, sizeof(message->result));
+		next_request(cpu, __builtin_return_address(0));
 	}
-	if (message->type == MESSAGE_RESULT && reported_blocks < block_count) {
-		emit(MESSAGE_TRANSLATED, message->index, blocks + reported_blocks,
-		     (block_count - reported_blocks) * sizeof(*blocks));
-		reported_blocks = block_count;
-	}
-	if (message->type == MESSAGE_STALL)
-		fflush(stdout);
+	answer(cpu, &tables, message);
 	message->done = 1;
+}
+
+/* A panic ends in a reset. */
+static void on_firmware_call(unsigned int cpu, void *unused)
+{
+	if (read_register(X0) == PSCI_SYSTEM_RESET)
+		stop_guest(cpu, MESSAGE_RESET, NULL, 0);
 }
 
 /* Appends the kernel's return addresses, by its frame pointers. Returns the new depth. */
@@ -325,20 +407,17 @@ static int boot_goes_on(void)
 	return ++periods < BOOT_PERIODS && idle_periods < IDLE_BOOT_PERIODS;
 }
 
-/* Reports the kernel stack, and ends QEMU. */
+/* Reports the kernel stack. */
 static void on_stall(unsigned int cpu, void *unused)
 {
 	u64 stack[MAX_FRAMES] = { 0 };
 	int depth = unwind(stack, 1, MAX_FRAMES);
 
 	stack[0] = read_register(PC);
-	counters->instructions = 0;
 	if (!booted && boot_goes_on())
-		return;
-	emit_coverage();
-	emit(MESSAGE_STALL, 0, stack, depth * sizeof(*stack));
-	fflush(stdout);
-	_exit(0);
+		counters->instructions = 0;
+	else
+		stop_guest(cpu, MESSAGE_STALL, stack, depth * sizeof(*stack));
 }
 
 /* The first marked instruction of a block, or 0. */
@@ -383,6 +462,14 @@ static int opens_window(u32 instruction)
 	return stlr || atomic_release || (cpus > 1 && (swp || tlbi));
 }
 
+static void on_first_run(unsigned int cpu, void *data)
+{
+	u32 number = (struct block *)data - blocks;
+
+	counters->ran[number] = 1;
+	reached[reached_count++] = number;
+}
+
 static void on_user_block(unsigned int cpu, void *count)
 {
 	counters->instructions += (u64)count;
@@ -394,7 +481,8 @@ static void on_kernel_block(unsigned int cpu, void *data)
 {
 	const struct block *block = data;
 
-	counters->ran[block - blocks] = 1;
+	if (!counters->ran[block - blocks])
+		on_first_run(cpu, data);
 	on_user_block(cpu, (void *)(u64)block->count);
 }
 
@@ -417,12 +505,30 @@ static void instrument_inline(void *block, struct block *record, u64 count, int 
 	qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_stall, READS_REGISTERS, IF_GREATER,
 	                                          COUNTER(instructions), STALL_INSTRUCTIONS, NULL);
 	if (record)
-		qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(block, INLINE_STORE,
-		                                                  COUNTER(ran[record - blocks]), 1);
+		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_first_run, NO_REGISTERS,
+		                                          IF_EQUAL, COUNTER(ran[record - blocks]),
+		                                          0, record);
 	if (point)
 		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_point, READS_REGISTERS,
 		                                          IF_GREATER, COUNTER(points_left), 0,
 		                                          record);
+}
+
+/* QEMU translates a block again after each change of a static key in it, and after each undoing. */
+static struct block *record_of(u32 first, u32 count)
+{
+	static struct block *table[2 * MAX_BLOCKS];
+	u32 slot = (first * 2654435761U + count) % (2 * MAX_BLOCKS);
+
+	for (; table[slot]; slot = (slot + 1) % (2 * MAX_BLOCKS)) {
+		if (table[slot]->first == first && table[slot]->count == count)
+			return table[slot];
+	}
+	if (block_count == MAX_BLOCKS)
+		fail("too many translated blocks");
+	blocks[block_count] = (struct block){ first, count };
+	table[slot] = &blocks[block_count++];
+	return table[slot];
 }
 
 static void on_translate(void *block, void *unused)
@@ -433,11 +539,10 @@ static void on_translate(void *block, void *unused)
 	int point = 0;
 
 	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
+	if (!node_size)
+		map_memory();
 	if (address >> 63) {
-		if (block_count == MAX_BLOCKS)
-			fail("too many translated blocks");
-		record = &blocks[block_count++];
-		*record = (struct block){ address / sizeof(u32) % TEXT_INSTRUCTIONS, count };
+		record = record_of(address / sizeof(u32) % TEXT_INSTRUCTIONS, count);
 		point = mark_in(record) != 0;
 	}
 	for (u32 i = 0; i < count; i++) {
@@ -445,11 +550,11 @@ static void on_translate(void *block, void *unused)
 		u32 word = 0;
 
 		qemu_plugin_insn_data(instruction, &word, sizeof(word));
-		if (record)
-			point |= opens_window(word);
-		else if (word == HYPERCALL)
-			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_hypercall,
-			                                       READS_REGISTERS, NULL);
+		point |= record && opens_window(word);
+		if (word == (record ? HVC : HYPERCALL))
+			qemu_plugin_register_vcpu_insn_exec_cb(
+				instruction, record ? on_firmware_call : on_hypercall,
+				READS_REGISTERS, (void *)(u64)(count - i));
 	}
 	(cpus == 1 ? instrument_inline : instrument_with_calls)(block, record, count, point);
 }
@@ -459,9 +564,10 @@ static void on_translate_with_id(u64 id, void *block)
 	on_translate(block, NULL);
 }
 
+/* Tells the host's trial that the plugin has run. */
 static void on_exit_of_qemu(void)
 {
-	emit_coverage();
+	emit_coverage(NO_CALL);
 	fflush(stdout);
 }
 
@@ -505,6 +611,9 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	receive(&size, sizeof(size));
 	receive(settings, size);
 	cpus = machine->cpus;
+	lacking = snapshot_prepare();
+	if (lacking)
+		emit(MESSAGE_LACKING, 0, lacking, strlen(lacking));
 	scoreboard = qemu_plugin_scoreboard_new(sizeof(struct counters));
 	if (qemu_plugin_version == INTERFACE_WITH_IDS)
 		qemu_plugin_register_vcpu_tb_trans_cb(id, on_translate_with_id, NULL);

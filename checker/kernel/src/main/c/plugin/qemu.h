@@ -13,10 +13,10 @@ enum {
 	READS_REGISTERS
 };
 enum {
-	INLINE_ADD,
-	INLINE_STORE
+	INLINE_ADD
 };
 enum {
+	IF_EQUAL = 2,
 	IF_GREATER = 6
 };
 

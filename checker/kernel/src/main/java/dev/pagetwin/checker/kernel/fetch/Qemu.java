@@ -24,6 +24,7 @@ final class Qemu {
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
     static final String TRIAL_IMAGE = "trial-image";
+    static final int TRIAL_MEGABYTES = 8;
 
     /** The hypercall, which makes the plugin look for registers and memory, and PSCI's SYSTEM_OFF. */
     private static final List<Integer> TRIAL = List.of(

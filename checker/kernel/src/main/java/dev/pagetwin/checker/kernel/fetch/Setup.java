@@ -306,7 +306,7 @@ public final class Setup {
                                         new GuestFiles(cache).plugin(),
                                         work.resolve(Qemu.TRIAL_IMAGE),
                                         work.resolve("initramfs"),
-                                        DEFAULT_MEGABYTES,
+ Qemu.TRIAL_MEGABYTES,
                                         1,
                                         "",
                                         new BitSet())

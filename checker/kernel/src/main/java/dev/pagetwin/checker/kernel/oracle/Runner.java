@@ -92,6 +92,7 @@ public final class Runner implements AutoCloseable {
     public Guest guest() {
         Guest running = guest;
         if (running == null || !running.alive()) {
+            close();
             running = Guest.boot(config);
             guest = running;
             settled = null;
@@ -249,13 +250,8 @@ public final class Runner implements AutoCloseable {
     private @Nullable Failure crash(Trace trace, int call) {
         coverage.or(trace.coverage());
         Failure crash = Crashes.find(trace, call, this::symbolize);
-        if (crash != null && trace.end() != Trace.End.STALLED) {
-            // After anything worse than a warning, the kernel's state may be corrupt.
-            if (crash.warning() && guest != null && guest.alive()) {
-                guest().rearmWarnings();
-            } else {
-                close();
-            }
+        if (crash != null) {
+            close();
         }
         return crash;
     }

@@ -100,9 +100,7 @@ final class Guide {
     /** The instructions that a call ran first. A new call path into a patch counts as new code. */
     private int[] news(Outcome outcome, int call) {
         Trace trace = outcome.trace();
-        int[] fresh = trace.translated(call)
-                .filter(instruction -> !reached.get(instruction))
-                .toArray();
+        int[] fresh = trace.newInstructions(call, reached);
         IntStream.of(fresh).forEach(reached::set);
         IntStream paths = trace.points(call).stream()
                 .filter(point ->

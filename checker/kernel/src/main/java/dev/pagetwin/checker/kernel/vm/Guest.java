@@ -7,10 +7,12 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One boot of a kernel. Not thread-safe. Every method may throw {@link GuestException}.
@@ -29,8 +31,10 @@ public final class Guest implements AutoCloseable {
     private final Process qemu;
     private final DataInputStream messages;
     private final Console console;
-    private Trace boot = new Trace();
+    private final Trace boot = new Trace();
+    private @Nullable String lacking;
     private int pageSize;
+    private boolean stopped;
     private boolean closed;
 
     private Guest(Sandbox sandbox, Process qemu) {
@@ -48,7 +52,7 @@ public final class Guest implements AutoCloseable {
         } catch (IOException e) {
             throw new GuestException(config.qemu() + ": cannot be started, " + e.getMessage());
         }
-        guest.boot = guest.exchange(Protocol.boot(config.marks(), config.settings()));
+        guest.exchange(Protocol.boot(config.marks(), config.settings()), guest.boot);
         return guest;
     }
 
@@ -61,35 +65,57 @@ public final class Guest implements AutoCloseable {
         return pageSize;
     }
 
+    /** What this QEMU lacks for snapshots, or null. */
+    @Nullable String lacking() {
+        return lacking;
+    }
+
+    /** False after a panic or a stall, until a restore. */
     public boolean alive() {
-        return !closed;
+        return !closed && !stopped;
     }
 
     /** Runs a program; with {@code profile} it also records the preemption points of each call. */
     public Trace run(Program program, boolean profile) {
-        return exchange(Protocol.request(program, profile));
+        return exchange(Protocol.run(program, profile, Protocol.NO_CALL), new Trace());
     }
 
     /** Lets the kernel finish deferred work and drain its caches. */
     public Trace settle() {
-        return exchange(Protocol.request(Protocol.Request.SETTLE, ""));
+        return exchange(Protocol.request(Protocol.Request.SETTLE, 0), new Trace());
     }
 
     /** Reads a file of the guest; its text is empty if there is none. */
     public Trace read(String path) {
-        return exchange(Protocol.request(Protocol.Request.READ, path));
+        return exchange(Protocol.read(path), new Trace());
     }
 
-    /** Lets each {@code WARN_ONCE} fire again. */
-    public void rearmWarnings() {
-        exchange(Protocol.request(Protocol.Request.REARM_WARNINGS, ""));
+    void restore(Protocol.Snapshot snapshot) {
+        byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
+        if (stopped) {
+            stopped = false;
+            // Which CPU QEMU runs next depends on the one that it has left. The second restore leaves the usual one.
+            send(request);
+        }
+        send(request);
     }
 
-    private Trace exchange(byte[] request) {
-        if (closed) {
+    /** Does not wait. If QEMU has ended, the next exchange says why. */
+    void send(byte[] request) {
+        if (!alive()) {
             throw new GuestException("the guest has ended");
         }
-        Trace trace = new Trace();
+        try {
+            qemu.getOutputStream().write(request);
+            qemu.getOutputStream().flush();
+        } catch (IOException e) {
+            qemu.onExit().join();
+        }
+    }
+
+    /** Adds the answer to a trace, and returns that. */
+    Trace exchange(byte[] request, Trace trace) {
+        send(request);
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
         answered.completeOnTimeout(false, SILENCE.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
             if (!inTime) {
@@ -97,11 +123,9 @@ public final class Guest implements AutoCloseable {
             }
         });
         try {
-            qemu.getOutputStream().write(request);
-            qemu.getOutputStream().flush();
             receive(trace);
         } catch (IOException e) {
-            ended(trace, answered);
+            throw ended(answered);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
@@ -112,21 +136,24 @@ public final class Guest implements AutoCloseable {
     }
 
     private void receive(Trace trace) throws IOException {
-        while (alive()) {
+        Protocol.Message type;
+        do {
             ByteBuffer header = next(3 * Integer.BYTES);
-            Protocol.Message type = MESSAGES[header.getInt()];
+            type = MESSAGES[header.getInt()];
             int call = header.getInt();
             ByteBuffer payload = next(Objects.checkIndex(header.getInt(), MAX_MESSAGE));
-            if (type == Protocol.Message.READY) {
-                pageSize = payload.getInt();
-                break;
+            switch (type) {
+                case READY -> pageSize = payload.getInt();
+                case LACKING -> lacking = StandardCharsets.US_ASCII.decode(payload).toString();
+                default -> trace.add(type, call, payload);
             }
-            trace.add(type, call, payload);
-            if (type == Protocol.Message.STALL) {
-                close();
-            }
-        }
+            stopped = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
+        } while (!stopped && type != Protocol.Message.READY && type != Protocol.Message.STEP);
         trace.finish(trace.end(), console.next());
+        if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
+            close();
+            throw new GuestException("the guest reset itself without a panic");
+        }
     }
 
     private ByteBuffer next(int size) throws IOException {
@@ -135,21 +162,17 @@ public final class Guest implements AutoCloseable {
         return Protocol.buffer(bytes);
     }
 
-    /** A panic resets the machine, which ends QEMU normally. Any other end is QEMU's own. */
-    private void ended(Trace trace, CompletableFuture<Boolean> answered) {
+    private GuestException ended(CompletableFuture<Boolean> answered) {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
         close();
         if (!answered.getNow(true)) {
-            throw new GuestException("QEMU did not answer for " + SILENCE.toMinutes() + " minutes");
+            return new GuestException("QEMU did not answer for " + SILENCE.toMinutes() + " minutes");
         }
-        if (code != 0 || !text.contains("Kernel panic")) {
-            String how = code > KILLED_BY_SIGNAL
-                    ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
-                    : "ended with exit code " + code;
-            throw new GuestException("QEMU " + how + text.strip().lines().reduce("", (earlier, line) -> ": " + line));
-        }
-        trace.finish(Trace.End.PANICKED, text);
+        String how = code > KILLED_BY_SIGNAL
+                ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
+                : "ended with exit code " + code;
+        return new GuestException("QEMU " + how + text.strip().lines().reduce("", (earlier, line) -> ": " + line));
     }
 
     @Override

@@ -32,6 +32,14 @@ public final class Protocol {
     /** The instruction by which the executor calls the plugin: {@code movz xzr, 0x7e57}, which does nothing. */
     public static final int HYPERCALL = 0xd28fcaff;
 
+    /** What every byte of a free page holds in the initial state, and every slot of a loop device. */
+    public static final int STALE_DATA = 99;
+
+    /** The tag of every granule of a free page in the initial state. */
+    public static final int STALE_TAG = 9;
+
+    static final int RAM_BASE = 1 << 30;
+    static final int NO_CALL = -1;
     static final int MAX_SETTINGS = 64;
     static final int SETTING_PATH_SIZE = 200;
     static final int SETTING_LINE_SIZE = 800;
@@ -47,7 +55,7 @@ public final class Protocol {
             typedef unsigned long u64;
 
 
-            struct request { int type, calls, races, profile; char path[PATH_SIZE]; };
+            struct request { int type, calls, races, profile, argument; char path[PATH_SIZE]; };
             struct setting { char path[SETTING_PATH_SIZE], line[SETTING_LINE_SIZE]; };
             struct access { u8 fault, data[GRANULES], tags[GRANULES]; };
             struct result { long value, start, end, injected; };
@@ -71,10 +79,21 @@ public final class Protocol {
             """;
 
     enum Request {
+        /** Pauses before the call whose number is the argument. A paused program goes on with these calls. */
         RUN,
         SETTLE,
         READ,
-        REARM_WARNINGS
+        /** Fills recently freed pages with data, and with tags if the argument is 1. */
+        SCRIBBLE,
+        /** The argument is a {@link Snapshot}. There is no answer. */
+        SAVE,
+        /** As for {@link #SAVE}. It is the only request that may follow a panic or a stall. */
+        RESTORE
+    }
+
+    enum Snapshot {
+        INITIAL,
+        POINT
     }
 
     /** On the way to Java a message is its type, the index of its call, its size and its payload. */
@@ -82,6 +101,7 @@ public final class Protocol {
         READY,
         FETCH_SETTING,
         REFUSED_SETTING,
+        STEP,
         FETCH,
         BEGIN,
         ACCESS,
@@ -90,10 +110,12 @@ public final class Protocol {
         POINT,
         TEXT,
         COVERAGE,
-        TRANSLATED,
         WORK,
         DIED,
-        STALL
+        STALL,
+        RESET,
+        /** What this QEMU lacks for snapshots. */
+        LACKING
     }
 
     private Protocol() {}
@@ -108,6 +130,11 @@ public final class Protocol {
                         "MAX_CALLS = " + MAX_CALLS,
                         "TEXT_INSTRUCTIONS = " + TEXT_INSTRUCTIONS,
                         "STALL_INSTRUCTIONS = " + STALL_INSTRUCTIONS,
+                        "STALE_DATA = " + STALE_DATA,
+                        "STALE_TAG = " + STALE_TAG,
+                        "RAM_BASE = " + RAM_BASE,
+                        "NO_CALL = " + NO_CALL,
+                        "SNAPSHOTS = " + Snapshot.values().length,
                         "NODES = " + NODES,
                         "END_OF_CONSOLE = " + END_OF_CONSOLE,
                         "PATH_SIZE = " + PATH_SIZE,
@@ -127,6 +154,7 @@ public final class Protocol {
         text.append(enumeration("CALL_", Stream.of(CallType.values()).map(Enum::name)));
         text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values()).map(Enum::name)));
         text.append(enumeration("REQUEST_", Stream.of(Request.values()).map(Enum::name)));
+        text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values()).map(Enum::name)));
         text.append(enumeration("MESSAGE_", Stream.of(Message.values()).map(Enum::name)));
         StringJoiner fields = new StringJoiner(", ", "struct call { int type, ", "; };\n");
         for (Arg arg : ARGS) {
@@ -160,27 +188,33 @@ public final class Protocol {
         return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
     }
 
-    static byte[] request(Request type, String path) {
-        return request(type, 0, false, false, path).array();
+    static byte[] request(Request type, int argument) {
+        return request(type, 0, false, false, argument, "").array();
     }
 
-    static byte[] request(Program program, boolean profile) {
+    static byte[] read(String path) {
+        return request(Request.READ, 0, false, false, 0, path).array();
+    }
+
+    /** {@code pause} is the number of the call before which the program pauses, or {@link #NO_CALL}. */
+    static byte[] run(Program program, boolean profile, int pause) {
         if (program.calls().size() >= MAX_CALLS) {
             throw new GuestException(
                     "found " + program.calls().size() + " calls, the executor takes fewer than " + MAX_CALLS);
         }
-        ByteBuffer bytes = request(Request.RUN, 1 + program.calls().size(), program.uses(Arg.RACE), profile, "");
+        ByteBuffer bytes = request(Request.RUN, 1 + program.calls().size(), program.uses(Arg.RACE), profile, pause, "");
         put(bytes, program.setup());
         program.calls().forEach(call -> put(bytes, call));
         return bytes.array();
     }
 
-    private static ByteBuffer request(Request type, int calls, boolean races, boolean profile, String path) {
-        return buffer(new byte[Integer.BYTES * (4 + calls * (1 + ARGS.length)) + PATH_SIZE])
+    private static ByteBuffer request(Request type, int calls, boolean races, boolean profile, int argument, String path) {
+        return buffer(new byte[Integer.BYTES * (5 + calls * (1 + ARGS.length)) + PATH_SIZE])
                 .putInt(type.ordinal())
                 .putInt(calls)
                 .putInt(races ? 1 : 0)
                 .putInt(profile ? 1 : 0)
+                .putInt(argument)
                 .put(padded(path, PATH_SIZE));
     }
 

@@ -17,9 +17,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What a guest reported in answer to one request. */
 public final class Trace {
-    /** How a request ended. After a stall or a panic the guest is gone. */
+    /** How a request ended. After a stall or a panic the guest must be reset or restored. */
     public enum End {
         DONE,
+        /** See {@link Vm#runTo}. */
+        PAUSED,
         /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
         DIED,
         STALLED,
@@ -47,14 +49,17 @@ public final class Trace {
      */
     public record Completion(Observation seen, long start, long end, boolean injected) {}
 
+    /** Blocks of kernel code that had not run since the request began. */
+    private record Reached(int call, long[] blocks) {}
+
     private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
     private final Map<Integer, Completion> completions = new HashMap<>();
     private final Map<Integer, long[]> pageTables = new HashMap<>();
     private final Map<Integer, List<Point>> points = new HashMap<>();
-    private final Map<Integer, long[]> translated = new HashMap<>();
+    private final List<Reached> reached = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
-    private final BitSet coverage = new BitSet();
     private final StringBuilder text = new StringBuilder();
+    private @Nullable BitSet coverage;
     private long[] stack = {};
     private long waitStatus;
     private long instructions;
@@ -62,6 +67,17 @@ public final class Trace {
     private String console = "";
 
     Trace() {}
+
+    /** A trace that goes on where another has ended, at the end of a step. */
+    Trace(Trace earlier) {
+        completions.putAll(earlier.completions);
+        pageTables.putAll(earlier.pageTables);
+        points.putAll(earlier.points);
+        reached.addAll(earlier.reached);
+        refusedSettings.putAll(earlier.refusedSettings);
+        instructions = earlier.instructions;
+        console = earlier.console;
+    }
 
     /** The number that coverage gives to the kernel instruction at an address. */
     public static int instruction(long address) {
@@ -90,15 +106,32 @@ public final class Trace {
 
     /** The kernel instructions that ran. */
     public BitSet coverage() {
-        return coverage;
+        BitSet ran = coverage;
+        if (ran == null) {
+            ran = new BitSet();
+            for (Reached some : reached) {
+                for (long block : some.blocks()) {
+                    ran.set(start(block), end(block));
+                }
+            }
+            coverage = ran;
+        }
+        return ran;
     }
 
-    /** The instructions that QEMU translated during a call. Any that ran for the first time are among them. */
-    public IntStream translated(int call) {
-        long[] blocks = translated.get(call);
-        return blocks == null
-                ? IntStream.empty()
-                : LongStream.of(blocks).boxed().flatMapToInt(block -> IntStream.range(start(block), end(block)));
+    /**
+     * The instructions that ran during a call and are not {@code known}. Those that the program had run before may
+     * be left out.
+     */
+    public int[] newInstructions(int call, BitSet known) {
+        return reached.stream()
+                .filter(some -> some.call() == call)
+                .flatMapToLong(some -> LongStream.of(some.blocks()))
+                .filter(block -> known.nextClearBit(start(block)) < end(block))
+                .boxed()
+                .flatMapToInt(block -> IntStream.range(start(block), end(block)))
+                .filter(instruction -> !known.get(instruction))
+                .toArray();
     }
 
     /** A file that was read, or the kernel stack of a process that sleeps forever. */
@@ -131,7 +164,7 @@ public final class Trace {
 
     void finish(End end, String console) {
         this.end = end;
-        this.console = console;
+        this.console += console;
     }
 
     void add(Protocol.Message type, int call, ByteBuffer payload) {
@@ -150,14 +183,11 @@ public final class Trace {
                 points.computeIfAbsent(call, any -> new ArrayList<>())
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
-            case WORK -> instructions = payload.getLong();
+            case WORK -> instructions += payload.getLong();
             case TEXT -> text.append(StandardCharsets.ISO_8859_1.decode(payload));
-            case COVERAGE -> {
-                for (long block : longs(payload)) {
-                    coverage.set(start(block), end(block));
-                }
-            }
-            case TRANSLATED -> translated.put(call, longs(payload));
+            case COVERAGE -> reached.add(new Reached(call, longs(payload)));
+            case STEP -> end = End.PAUSED;
+            case RESET -> end = End.PANICKED;
             case DIED -> {
                 waitStatus = payload.getLong();
                 end = End.DIED;
@@ -166,7 +196,7 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
-            case READY, FETCH_SETTING, FETCH, BEGIN -> throw new IllegalArgumentException(type.name());
+            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING -> throw new IllegalArgumentException(type.name());
         }
     }
 

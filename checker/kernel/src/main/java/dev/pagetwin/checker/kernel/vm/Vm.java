@@ -27,11 +27,21 @@ public interface Vm extends AutoCloseable {
     /** Remembers the present state, in place of an earlier saved point. */
     void save();
 
-    /** Returns to the saved point, also after a panic or a stall. */
+    /** Returns to the saved point, or without one to the initial state, also after a panic or a stall. */
     void restore();
 
     /** Runs a program; with {@code profile} it also records the preemption points of each call. */
     Trace run(Program program, boolean profile);
+
+    /**
+     * Runs a program's setup and its first calls, and pauses it: the trace then ends in {@link Trace.End#PAUSED}. A
+     * paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin with
+     * what it has done so far. They take any program that has the same calls up to there, and that has a race if and
+     * only if the paused one has.
+     *
+     * @param calls how many calls of the program have been made when it pauses; it cannot pause within a race
+     */
+    Trace runTo(Program program, int calls, boolean profile);
 
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();

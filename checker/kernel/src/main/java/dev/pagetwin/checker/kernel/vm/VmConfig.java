@@ -47,7 +47,7 @@ public record VmConfig(
     /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
-    private static final int RAM_BASE_MEGABYTES = 1024;
+    private static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
 
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
@@ -122,7 +122,7 @@ public record VmConfig(
 
     @Override
     public Vm boot(Call setup) {
-        return new RebootingVm(forSetup(setup));
+        return QemuVm.boot(forSetup(setup));
     }
 
     /** {@link #command} in the sandbox. */

@@ -21,7 +21,6 @@ public final class Traces {
                     .putInt(instructions[call - 1])
                     .putInt(1)
                     .flip();
-            trace.add(Protocol.Message.TRANSLATED, call, block);
             trace.add(Protocol.Message.COVERAGE, call, block);
             trace.add(
                     Protocol.Message.POINT, call, Protocol.buffer(new byte[12]).putInt(0, 5000));

@@ -1,0 +1,418 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * All that the plugin needs of QEMU beyond the plugin interface. None of it is stable, so the host
+ * tests the snapshots after each boot.
+ *
+ * QEMU's own loadvm is slow and drops all translated code. Here its migration code saves only the
+ * CPUs, the GIC and the UART, since the guest leaves other devices alone after its boot. RAM and
+ * tags are write-protected, and a chunk is copied before its first write.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <link.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "protocol.h"
+
+#include "snapshot.h"
+
+/* A QEMU that can load modules exports these. They are weak, so that any other loads the plugin. */
+#define INTERNALS(X)                                                                             \
+	X(void *, qemu_get_cpu, (int index))                                                     \
+	X(void, async_run_on_cpu, (void *cpu, void (*work)(void *cpu, u64 data), u64 data))      \
+	X(void, cpu_loop_exit_restore, (void *cpu, void *host_pc))                               \
+	X(void, tlb_destroy, (void *cpu))                                                        \
+	X(void, tlb_init, (void *cpu))                                                           \
+	X(void, tlb_flush, (void *cpu))                                                          \
+	X(void *, object_resolve_path_type, (const char *path, const char *type, bool *many))    \
+	X(const struct layout *, qdev_get_vmsd, (void *device))                                  \
+	X(void *, qio_channel_buffer_new, (size_t capacity))                                     \
+	X(long, qio_channel_io_seek, (void *channel, long offset, int whence, void *error))      \
+	X(void *, qemu_file_new_input, (void *channel))                                          \
+	X(void *, qemu_file_new_output, (void *channel))                                         \
+	X(void, qemu_put_byte, (void *file, int byte))                                           \
+	X(int, qemu_get_byte, (void *file))                                                      \
+	X(int, qemu_fflush, (void *file))                                                        \
+	X(int, qemu_fclose, (void *file))                                                        \
+	X(void, object_unref, (void *object))                                                    \
+	/* QEMU 10.0 ignores the last argument of these two. */                                  \
+	X(int, vmstate_save_state, (void *file, const void *, void *, void *json, void *error))  \
+	X(int, vmstate_load_state, (void *file, const void *, void *, int version, void *error)) \
+	X(void *, qemu_ram_block_by_name, (const char *name))                                    \
+	X(u8 *, qemu_ram_get_host_addr, (void *block))                                           \
+	X(u64, qemu_ram_get_used_length, (void *block))                                          \
+	X(int, address_space_write, (void *space, u64 to, u64 attributes, void *from, u64 size)) \
+	X(u8, address_space_memory, [])                                                          \
+	X(const struct layout, vmstate_cpu_common, )                                             \
+	X(const struct layout, vmstate_arm_cpu, )                                                \
+	X(u8, timers_state, [])                                                                  \
+	X(bool, tcg_allowed, )                                                                   \
+	X(u32, g_rand_int, (void *generator))
+
+/* The start of a VMStateDescription. */
+struct layout {
+	const char *name;
+	bool flags[2];
+	int version;
+};
+
+#define DECLARE(type, name, suffix) extern __attribute__((weak)) type name suffix;
+INTERNALS(DECLARE)
+
+enum {
+	/* Each writable chunk may be a VMA, and a process gets 65530 of those. */
+	CHUNK_SIZE = 16384,
+	/* The unit of comparison. */
+	PIECE_SIZE = 1024,
+	/* A fault costs about as much as this many comparisons of a chunk. */
+	MAX_IDLE_RESETS = 12,
+	MAX_CLOCK_SIZE = 256,
+	MAX_DEVICES = 8,
+	TAG_REGION = NODES,
+	REGIONS
+};
+
+static struct snapshot {
+	u64 random;
+	/* A copy of timers_state, which holds the instruction count. */
+	u8 clock[MAX_CLOCK_SIZE];
+	void *channel, *input, *output;
+} snapshots[SNAPSHOTS];
+
+static struct device {
+	const struct layout *layout;
+	void *object;
+} devices[MAX_DEVICES];
+static int device_count;
+
+static struct region {
+	u8 *start;
+	u64 size;
+	/* For each snapshot, room for a copy of the region. Only writable chunks are valid. */
+	u8 *copies[SNAPSHOTS];
+} regions[REGIONS];
+
+/* The writable chunks. All others are the same in memory and in both snapshots. */
+static struct chunk {
+	struct region *region;
+	u64 offset;
+	int idle_resets;
+} *chunks;
+static u32 chunk_count;
+
+static bool has_point;
+static u64 clock_size;
+static u64 random_state;
+
+/* RNDR reads GLib's generator, which QEMU does not save. */
+static u32 next_random(void *unused)
+{
+	random_state = random_state * 6364136223846793005 + 1;
+	return random_state >> 32;
+}
+
+/* QEMU shrinks its TLB by the host's clock. A guest can tell, from the access flag or when it omits
+ * a flush. */
+static int frozen_time(struct timeval *time, void *zone)
+{
+	static struct timeval frozen;
+
+	if (!device_count)
+		gettimeofday(&frozen, zone);
+	*time = frozen;
+	return 0;
+}
+
+struct redirection {
+	void *from, *to;
+};
+
+/* Rewrites the program's global offset table. Returns 1 if the function is in it, or -1. */
+static int redirect_in(struct dl_phdr_info *program, size_t size, void *data)
+{
+	const struct redirection *redirection = data;
+	long page = getpagesize();
+	int found = -1;
+
+	for (int i = 0; i < program->dlpi_phnum; i++) {
+		const ElfW(Phdr) *segment = &program->dlpi_phdr[i];
+		void **table = (void **)(program->dlpi_addr + segment->p_vaddr);
+
+		if (segment->p_type != PT_GNU_RELRO)
+			continue;
+		for (void **entry = table; entry < table + segment->p_memsz / sizeof(*table);
+		     entry++) {
+			if (*entry != redirection->from ||
+			    mprotect((void *)((u64)entry & -page), page, PROT_READ | PROT_WRITE))
+				continue;
+			*entry = redirection->to;
+			found = 1;
+		}
+	}
+	return found;
+}
+
+static bool redirect(void *from, void *to)
+{
+	return dl_iterate_phdr(redirect_in, &(struct redirection){ from, to }) > 0;
+}
+
+const char *snapshot_prepare(void)
+{
+	const ElfW(Sym) *symbol = NULL;
+	Dl_info unused;
+
+#define REQUIRE(type, name, suffix) \
+	if (!&name)                 \
+		return "the symbol " #name;
+	INTERNALS(REQUIRE)
+	dladdr1(timers_state, &unused, (void **)&symbol, RTLD_DL_SYMENT);
+	clock_size = symbol ? symbol->st_size : 0;
+	if (!clock_size || clock_size > MAX_CLOCK_SIZE)
+		return "a timers_state of the usual size";
+	if (!redirect(g_rand_int, next_random) || !redirect(gettimeofday, frozen_time))
+		return "symbols that are bound at load time";
+	return NULL;
+}
+
+static struct region *find_region(int index)
+{
+	struct region *region = &regions[index];
+	char name[16] = "mach-virt.tag";
+	void *block;
+
+	if (index != TAG_REGION)
+		snprintf(name, sizeof(name), "m%d", index);
+	block = qemu_ram_block_by_name(name);
+	if (!block)
+		fail("cannot find the guest's memory");
+	region->start = qemu_ram_get_host_addr(block);
+	region->size = qemu_ram_get_used_length(block);
+	return region;
+}
+
+u8 *snapshot_ram(int node)
+{
+	return find_region(node)->start;
+}
+
+void snapshot_fill_tags(int tag)
+{
+	struct region *region = find_region(TAG_REGION);
+
+	memset(region->start, tag << 4 | tag, region->size);
+}
+
+static void copy_chunk(const struct chunk *chunk, int snapshot)
+{
+	memcpy(chunk->region->copies[snapshot] + chunk->offset,
+	       chunk->region->start + chunk->offset, CHUNK_SIZE);
+}
+
+static int protect_chunk(const struct chunk *chunk, int protection)
+{
+	return mprotect(chunk->region->start + chunk->offset, CHUNK_SIZE, protection);
+}
+
+static void on_first_write(int number, siginfo_t *info, void *unused)
+{
+	for (struct region *region = regions; region < regions + REGIONS; region++) {
+		struct chunk chunk = { region,
+			               ((u8 *)info->si_addr - region->start) & -CHUNK_SIZE };
+
+		if (chunk.offset >= region->size)
+			continue;
+		copy_chunk(&chunk, SNAPSHOT_INITIAL);
+		if (has_point)
+			copy_chunk(&chunk, SNAPSHOT_POINT);
+		chunks[chunk_count++] = chunk;
+		if (!protect_chunk(&chunk, PROT_READ | PROT_WRITE))
+			return;
+	}
+	signal(number, SIG_DFL);
+}
+
+static void *allocate(u64 size)
+{
+	void *memory = malloc(size);
+
+	if (!memory)
+		fail("out of memory for a snapshot");
+	return memory;
+}
+
+static void protect_memory(void)
+{
+	struct sigaction action = { .sa_sigaction = on_first_write, .sa_flags = SA_SIGINFO };
+	u64 total = 0;
+
+	sigaction(SIGSEGV, &action, NULL);
+	for (int i = 0; i < REGIONS; i++) {
+		struct region *region = find_region(i);
+
+		for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++)
+			region->copies[snapshot] = allocate(region->size);
+		if (region->size % CHUNK_SIZE || mprotect(region->start, region->size, PROT_READ))
+			fail("cannot write-protect the guest's memory");
+		total += region->size;
+	}
+	chunks = allocate(total / CHUNK_SIZE * sizeof(*chunks));
+}
+
+static void add_device(const char *type)
+{
+	void *object = object_resolve_path_type("", type, NULL);
+
+	if (!object)
+		fail("cannot find a device");
+	devices[device_count++] = (struct device){ qdev_get_vmsd(object), object };
+}
+
+static void find_devices(void)
+{
+	for (int i = 0; qemu_get_cpu(i); i++) {
+		devices[device_count++] = (struct device){ &vmstate_cpu_common, qemu_get_cpu(i) };
+		devices[device_count++] = (struct device){ &vmstate_arm_cpu, qemu_get_cpu(i) };
+	}
+	add_device("arm-gicv3");
+	add_device("pl011");
+}
+
+/* QEMU must see a write to RAM, to drop the code that it has translated from there. A static key
+ * changes single instructions, so as little as possible is written. */
+static void restore_piece(const struct region *region, u64 offset, u64 *old)
+{
+	u64 *current = (u64 *)(region->start + offset);
+	int first = 0, end = PIECE_SIZE / sizeof(u64);
+
+	if (region == &regions[TAG_REGION]) {
+		memcpy(current, old, PIECE_SIZE);
+		return;
+	}
+	while (current[first] == old[first])
+		first++;
+	while (current[end - 1] == old[end - 1])
+		end--;
+	address_space_write(address_space_memory,
+	                    RAM_BASE + (region - regions) * region->size + offset +
+	                            first * sizeof(u64),
+	                    0, old + first, (end - first) * sizeof(u64));
+}
+
+/* Returns whether it had changed. */
+static bool restore_chunk(const struct chunk *chunk, int snapshot)
+{
+	const struct region *region = chunk->region;
+	bool changed = false;
+
+	for (u64 at = chunk->offset; at < chunk->offset + CHUNK_SIZE; at += PIECE_SIZE) {
+		if (memcmp(region->start + at, region->copies[snapshot] + at, PIECE_SIZE)) {
+			restore_piece(region, at, (u64 *)(region->copies[snapshot] + at));
+			changed = true;
+		}
+	}
+	return changed;
+}
+
+static void restore_memory(int snapshot)
+{
+	has_point = snapshot == SNAPSHOT_POINT;
+	for (u32 i = chunk_count; i--;) {
+		struct chunk *chunk = &chunks[i];
+
+		if (restore_chunk(chunk, snapshot))
+			chunk->idle_resets = 0;
+		else if (!has_point && ++chunk->idle_resets > MAX_IDLE_RESETS &&
+		         !protect_chunk(chunk, PROT_READ))
+			*chunk = chunks[--chunk_count];
+	}
+}
+
+static void restore_devices(const struct snapshot *snapshot)
+{
+	random_state = snapshot->random;
+	memcpy(timers_state, snapshot->clock, clock_size);
+	qio_channel_io_seek(snapshot->channel, 0, SEEK_SET, NULL);
+	for (struct device *device = devices; device < devices + device_count; device++) {
+		/* Otherwise QEMU 10.0 drops all translated code. */
+		tcg_allowed = device->layout != &vmstate_cpu_common;
+		if (vmstate_load_state(snapshot->input, device->layout, device->object,
+		                       device->layout->version, NULL) ||
+		    qemu_get_byte(snapshot->input))
+			fail("cannot restore a device");
+	}
+	for (int i = 0; qemu_get_cpu(i); i++) {
+		/* A flush alone would keep the size that the TLB has grown to. */
+		tlb_destroy(qemu_get_cpu(i));
+		tlb_init(qemu_get_cpu(i));
+		tlb_flush(qemu_get_cpu(i));
+	}
+}
+
+static void save_devices(struct snapshot *snapshot)
+{
+	if (snapshot->channel) {
+		qemu_fclose(snapshot->output);
+		qemu_fclose(snapshot->input);
+		object_unref(snapshot->channel);
+	}
+	snapshot->channel = qio_channel_buffer_new(0);
+	snapshot->input = qemu_file_new_input(snapshot->channel);
+	snapshot->output = qemu_file_new_output(snapshot->channel);
+	for (struct device *device = devices; device < devices + device_count; device++) {
+		if (vmstate_save_state(snapshot->output, device->layout, device->object, NULL,
+		                       NULL))
+			fail("cannot save a device");
+		/* The loader looks ahead for subsections. */
+		qemu_put_byte(snapshot->output, 0);
+	}
+	qemu_fflush(snapshot->output);
+	memcpy(snapshot->clock, timers_state, clock_size);
+	snapshot->random = random_state;
+}
+
+static void save(void *cpu, u64 snapshot)
+{
+	if (snapshot == SNAPSHOT_INITIAL) {
+		find_devices();
+		protect_memory();
+	}
+	has_point = snapshot == SNAPSHOT_POINT;
+	for (u32 i = 0; i < chunk_count; i++)
+		copy_chunk(&chunks[i], snapshot);
+	save_devices(&snapshots[snapshot]);
+	/* The first run must start like every later one. */
+	restore_devices(&snapshots[snapshot]);
+}
+
+static void restore(void *cpu, u64 snapshot)
+{
+	restore_memory(snapshot);
+	restore_devices(&snapshots[snapshot]);
+}
+
+/* Devices can be touched only outside translated code, where QEMU holds its big lock. */
+static __attribute__((noreturn)) void leave_guest(int cpu, void (*work)(void *, u64), int snapshot,
+                                                  void *host_pc)
+{
+	async_run_on_cpu(qemu_get_cpu(cpu), work, snapshot);
+	cpu_loop_exit_restore(qemu_get_cpu(cpu), host_pc);
+	__builtin_unreachable();
+}
+
+void snapshot_save(int cpu, int snapshot, void *host_pc)
+{
+	leave_guest(cpu, save, snapshot, host_pc);
+}
+
+void snapshot_restore(int cpu, int snapshot)
+{
+	leave_guest(cpu, restore, snapshot, NULL);
+}

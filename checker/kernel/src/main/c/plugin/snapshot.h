@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Snapshots of the guest, restored in place. */
+
+/* Or a function of QEMU's with the same name would be called instead. */
+#pragma GCC visibility push(hidden)
+
+/* Reports an error on the console, and ends QEMU. */
+void fail(const char *why) __attribute__((noreturn));
+
+/* Call this before the guest starts. Returns the name of something that this QEMU lacks, or NULL.
+ * The other functions need it to be NULL. */
+const char *snapshot_prepare(void);
+
+/* The RAM of a NUMA node. Writes through this mapping are undone by a restore. */
+u8 *snapshot_ram(int node);
+
+/* Gives every granule of RAM this tag. */
+void snapshot_fill_tags(int tag);
+
+/* Saves the state before the instruction whose callback returns to host_pc. That instruction then
+ * runs again. The initial state is saved first, and once. */
+void snapshot_save(int cpu, int snapshot, void *host_pc) __attribute__((noreturn));
+
+/* For any callback from translated code. Restoring the initial state drops the saved point. */
+void snapshot_restore(int cpu, int snapshot) __attribute__((noreturn));
+
+#pragma GCC visibility pop

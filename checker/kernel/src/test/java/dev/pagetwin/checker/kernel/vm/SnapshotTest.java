@@ -1,0 +1,110 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.fetch.Mirror;
+import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The plugin's snapshots, on stock 6.12. */
+@EnabledIfSystemProperty(
+        named = "pagetwin.kernel",
+        matches = "true",
+        disabledReason = "downloads QEMU and boots a kernel; run with -Pkernel")
+class SnapshotTest {
+    private static final String PREFIX = "setup pages=16 mglru=yes; mmap len=16 mte=yes; store len=16 data=1; stg len=16 tag=3;";
+    private static final Program RACE =
+            Program.parse(PREFIX + "fork child=B; madvise.pageout len=16 race=1 delay=9000; read mm=B len=16; read len=16");
+    private static final Program OTHER = Program.parse(PREFIX + "madvise.pageout len=16 race=1; store data=2; swapoff");
+
+    /** With {@code panic_on_oom=2} the kernel panics as it is told to. */
+    private static final Program OUT_OF_MEMORY =
+            Program.parse("setup pages=256 limit=32 swap=one-slot; mmap len=256; store len=256 data=1");
+
+    private static VmConfig stock() {
+        String directory = System.getProperty("pagetwin.kernel.cache", "");
+        KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
+        return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER)
+                .prepare(List.of("6.12"), null)
+                .vm();
+    }
+
+    private static List<Object> contents(Trace trace) {
+        List<Object> all = new ArrayList<>(List.of(trace.end(), trace.instructions(), trace.coverage(), trace.console()));
+        for (int call = 0; call <= RACE.calls().size(); call++) {
+            all.addAll(Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
+        }
+        return all;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, panic=-1, PANICKED", "2, panic=-1, PANICKED", "1, panic=0, STALLED"})
+    void aTraceIsAFunctionOfItsProgram(int cpus, String parameter, Trace.End end) {
+        VmConfig config = stock().withParameters(parameter + " sysctl.vm.panic_on_oom=2")
+                .forSetup(RACE.setup().with(Arg.CPUS, cpus));
+        assumeTrue(cpus == 1 || config.qemuVersion().repeatsTwoCpus(), "two CPUs do not repeat in this QEMU");
+        Program race = new Program(RACE.setup().with(Arg.CPUS, cpus), RACE.calls());
+        try (Vm vm = QemuVm.boot(config);
+                Vm booting = new QemuVm(config, QemuVm.initialState(config), "a test")) {
+            assertThat(vm.slowBecause()).isNull();
+            Trace first = booting.run(race, true);
+            assertThat(first.completion(race.calls().size())).isNotNull();
+            List<Object> expected = contents(first);
+            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
+            assertThat(contents(vm.run(race, true))).isNotEqualTo(expected);
+
+            assertThat(vm.run(OUT_OF_MEMORY, false).end()).isEqualTo(end);
+            vm.reset();
+            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
+
+            vm.reset();
+            vm.runTo(race, 3, true);
+            vm.save();
+            vm.run(new Program(race.setup(), OTHER.calls()), true);
+            vm.restore();
+            assertThat(contents(vm.run(race, true))).isEqualTo(expected);
+
+            // The kernel reseeds from RNDR every minute.
+            for (int i = 0; i < 12; i++) {
+                assertThat(contents(vm.settle())).isEqualTo(contents(booting.settle()));
+            }
+            String uuid = "/proc/sys/kernel/random/uuid";
+            assertThat(vm.read(uuid).text()).isNotEmpty().isEqualTo(booting.read(uuid).text());
+        }
+    }
+
+    @Test
+    void aQemuWithoutItsInternalsLoadsThePlugin(@TempDir Path directory) throws IOException {
+        VmConfig stock = stock();
+        String binary = Files.readString(stock.plugin(), StandardCharsets.ISO_8859_1);
+        Path plugin = Files.writeString(
+                directory.resolve("plugin.so"), binary.replace("tlb_destroy", "tlb_missing"), StandardCharsets.ISO_8859_1);
+        VmConfig config = new VmConfig(
+                stock.sandbox(), stock.qemu(), stock.qemuVersion(), plugin, stock.image(), stock.initramfs(),
+                stock.megabytes(), 1, "", stock.marks(), List.of());
+        try (Vm vm = config.boot(RACE.setup())) {
+            assertThat(vm.slowBecause()).startsWith("QEMU lacks the symbol tlb_missing");
+            vm.runTo(RACE, 3, false);
+            vm.save();
+            List<Object> expected = contents(vm.run(RACE, false));
+            vm.restore();
+            assertThat(contents(vm.run(RACE, false))).isEqualTo(expected);
+        }
+    }
+}
