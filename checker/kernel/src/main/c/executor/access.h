@@ -149,8 +149,11 @@ static int access_by_kernel(struct thread *self, u64 address)
 	case CALL_FILE_READ:
 		done = sys(pread, shared->file, &data, sizeof(data), position);
 		break;
-	default:
+	case CALL_FILE_WRITE:
 		done = sys(pwrite, shared->file, &data, sizeof(data), position);
+		break;
+	default:
+		return 0;
 	}
 	seen->data[call->granule] = byte_of(data);
 	return done == sizeof(data);

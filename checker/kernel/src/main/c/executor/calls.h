@@ -137,12 +137,12 @@ static long do_mremap(struct thread *self)
 	const struct call *call = &self->call;
 	u64 from = pointer_to(call->va);
 	u64 to = address_of(call->to);
-	u64 stopover = address_of(call->va) + DETOUR_DISTANCE;
+	u64 temporary = address_of(call->va) + DETOUR_DISTANCE;
 
 	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
 		return move_range(self, from, to, call->len, call->grow);
-	return move_range(self, from, stopover, call->len, 0)
-	               ?: move_range(self, stopover, to, call->len, call->grow);
+	return move_range(self, from, temporary, call->len, 0)
+	               ?: move_range(self, temporary, to, call->len, call->grow);
 }
 
 static long do_migrate(const struct call *call)
@@ -278,7 +278,6 @@ static long do_numa_scan(void)
 
 static long do_release(struct resources *own)
 {
-
 	for (int i = 0; i < ARRAY_SIZE(own->pipe); i++) {
 		if (own->pipe[i])
 			sys(close, own->pipe[i]);
@@ -390,7 +389,7 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 	}
 }
 
-static long answer_fault(int uffd, int handler, const struct uffd_message *fault, u64 address)
+static long resolve_fault(int uffd, int handler, const struct uffd_message *fault, u64 address)
 {
 	int wp = fault->detail & UFFD_WP;
 	struct call call = { .type = CALL_UFFD_UNREGISTER,
@@ -408,7 +407,7 @@ static long answer_fault(int uffd, int handler, const struct uffd_message *fault
 static void run_handler(void *argument)
 {
 	enum {
-		PATIENCE = 16
+		MAX_REPEATS = 16
 	};
 	int uffd = (long)argument;
 	struct range page = { 0, shared->unit };
@@ -428,10 +427,10 @@ static void run_handler(void *argument)
 		page.address = message.address & -page.size;
 		/* In a race the VMA may have been replaced, and then nothing else wakes the thread.
 		 */
-		if (answer_fault(uffd,
-		                 repeats < PATIENCE ? shared->setup.handler
-		                                    : ARG_HANDLER_UNREGISTER,
-		                 &message, page.address) < 0 ||
+		if (resolve_fault(uffd,
+		                  repeats < MAX_REPEATS ? shared->setup.handler
+		                                        : ARG_HANDLER_UNREGISTER,
+		                  &message, page.address) < 0 ||
 		    shared->race_length)
 			sys(ioctl, uffd, UFFDIO_WAKE, &page);
 	}
@@ -569,7 +568,14 @@ static long make_call(struct thread *self)
 		return sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_WRITE);
 	case CALL_UFFD_CLOSE:
 		return close_userfaultfd(own);
-	case CALL_UFFD_REGISTER ... CALL_UFFD_POISON:
+	case CALL_UFFD_REGISTER:
+	case CALL_UFFD_UNREGISTER:
+	case CALL_UFFD_PROTECT:
+	case CALL_UFFD_COPY:
+	case CALL_UFFD_ZERO:
+	case CALL_UFFD_CONTINUE:
+	case CALL_UFFD_MOVE:
+	case CALL_UFFD_POISON:
 		return do_userfaultfd(own->uffd, call, address, size);
 	case CALL_KSM:
 		return do_ksm(pointer, size);

@@ -107,16 +107,13 @@ static void judge_access(int index, const struct access *seen)
 static void judge_result(int index, struct result result)
 {
 	char error[TEXT_SIZE];
-	int type = program[index].type;
-	int must_succeed = type == CALL_SETUP ||
-	                   (type >= CALL_PIN && type < CALL_UFFD_COPY && !program[0].unchecked);
 
 	run->results[index] = result;
 	for (const struct check *check = checks; check->call; check++) {
 		if (check->call == index && check->field == SEEN_RESULT)
 			apply(check, 0, 0, result.value);
 	}
-	if (must_succeed && result.value < 0 && !*run->abandoned)
+	if (must_succeed[program[index].type] && result.value < 0 && !*run->abandoned)
 		format(run->abandoned, index ? "%s from call %d" : "%s from the setup",
 		       value_text(error, result.value), index);
 }

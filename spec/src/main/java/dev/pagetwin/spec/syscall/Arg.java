@@ -5,147 +5,112 @@ import java.util.Locale;
 
 /** An argument of a call: a small integer, or one of some words. The least value is the default. */
 public enum Arg {
-    /** The calling process. */
-    MM("A", "B", "C"),
-    CHILD("A", "B", "C"),
-    /** The first page, counted from the start of the address range under test. */
-    VA(0, 4095),
-    /** The first page of the program's file. */
-    OFF(0, 4095),
-    /** The number of pages. */
-    LEN(1, 4096),
-    /** The first page of the destination. */
-    TO(0, 4095),
-    /** The pages that mremap adds at the end. */
-    GROW(0, 4095),
-    DONTUNMAP,
-    PROT("rw", "ro", "none"),
-    MTE,
-    /** Anonymous memory, a shared or private mapping of the program's file, or {@code MAP_DROPPABLE}. */
-    MAP("anon", "shared", "private", "droppable"),
-    POPULATE,
-    NORESERVE,
-    GROWSDOWN,
-    /** Maps device memory in place of the file ({@code VM_PFNMAP}). */
-    DEVICE,
-    /** The mapping goes on for 4 GiB beyond the range under test, so that it owns whole page tables. */
-    WIDE,
-    /** The first granule in each page. */
-    GRANULE(0, Content.GRANULES - 1),
-    GRANULES(1, Content.GRANULES),
-    /** The byte that fills a granule. */
-    DATA(0, Content.TORN - 1),
-    TAG(0, Content.TAGS - 1),
-    /** Whether the value that is stored counts up from page to page, or also from granule to granule. */
-    VARY("no", "by-page", "by-granule"),
-    MODE("missing", "wp", "missing+wp", "minor"),
+    MM("the calling process", "A B C"),
+    CHILD("the new process", "A B C"),
+    VA("the first page, counted from the start of the test range", 0, 4095),
+    OFF("the first page in the file", 0, 4095),
+    LEN("the number of pages, by default 1", 1, 4096),
+    TO("the first page of the destination", 0, 4095),
+    GROW("the pages that mremap() adds", 0, 4095),
+    DONTUNMAP("MREMAP_DONTUNMAP"),
+    PROT("the protection, by default read and write", "rw ro none"),
+    MTE("PROT_MTE"),
+    MAP("anonymous, the file shared or private, or MAP_DROPPABLE", "anon shared private droppable"),
+    POPULATE("faults the pages in at once"),
+    NORESERVE("MAP_NORESERVE"),
+    GROWSDOWN("MAP_GROWSDOWN"),
+    DEVICE("maps device memory through /dev/mem"),
+    WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
+    GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
+    GRANULES("the number of granules in each page", 1, Content.GRANULES),
+    DATA("the byte that fills a granule", 0, Content.TORN - 1),
+    TAG("the MTE tag", 0, Content.TAGS - 1),
+    VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
+    MODE("the userfaultfd mode", "missing wp missing+wp minor"),
     /** The registration ends the mode for write protection, which some kernels refuse. */
-    ENDS_WP,
-    /** Whether to write-protect. */
-    WP,
-    NODE(0, 1),
-    /** The interface that migrates. */
-    VIA("move_pages", "mbind", "migrate_pages"),
-    /** The interface that looks at the page tables, the page cache or swap. */
+    ENDS_WP("the range may be in WP mode before"),
+    WP("write-protects"),
+    NODE("the NUMA node", 0, 1),
+    VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     WALK(
-            "pagemap",
-            "mincore",
-            "smaps",
-            "numa_maps",
-            "clear_refs",
-            "pagemap_scan",
-            "move_pages",
-            "get_mempolicy",
-            "futex",
-            "msync",
-            "lseek",
-            "cachestat",
-            "swaps"),
-    /** A setting in sysfs or debugfs. */
+            "the interface, by default pagemap",
+            "pagemap mincore smaps numa_maps clear_refs pagemap_scan move_pages get_mempolicy"
+                    + " futex msync lseek cachestat swaps"),
     KNOB(
-            "ksm-zero-pages",
-            "ksm-per-node",
-            "ksm-sharing",
-            "thp-zero-page",
-            "thp-defrag",
-            "thp-max-ptes-none",
-            "fault-around",
-            "ksm-smart-scan",
-            "zswap-shrinker",
-            "proactive-compaction"),
-    /** A number of processes. */
-    COUNT(1, 200),
-    /** The size of the address range under test and of the file, in pages. */
-    PAGES(1, 4096),
-    /** The pages of that range that lie below a page table boundary. */
-    BELOW(0, 4095),
-    /** If not 0, all memory is hugetlb of this order, and "page" means such a huge page. */
-    HUGETLB(0, 13),
+            "the sysfs or debugfs setting, by default KSM's use_zero_pages",
+            "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
+                    + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"),
+    COUNT("the number of children", 1, 200),
+    PAGES("the size of the test range and of the program's file", 1, 4096),
+    BELOW("the pages of the range below a page table boundary", 0, 4095),
+    HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
     /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
-    LOW,
-    /** System calls get tagged pointers wherever the tagged address ABI allows them. */
-    TAGGED,
-    /** The program's file is a memfd, or lies on a disk file system. Unchecked programs: it is read-only and executable. */
-    FILE("memfd", "disk", "text"),
+    LOW("the test range starts at address 0"),
+    TAGGED("system calls get tagged pointers"),
+    FILE("the file is a memfd, or on ext2; text is mapped executable", "memfd disk text"),
     /** If not 0, the pages of a memfd lie around byte 2 to the power of this, as those of the range lie around its boundary. */
-    ORIGIN(0, 62),
-    /** The memfd has {@code F_SEAL_SHRINK}. */
-    SEALED,
+    ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
+    SEALED("the memfd has F_SEAL_SHRINK"),
     /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, or a zram that reuses its only slot. */
-    SWAP("zram", "brd", "loop", "tiny", "file", "one-slot"),
-    /** A folio order. */
-    ORDER(0, 13),
-    /** Whether all smaller folio orders are enabled too. */
-    SMALLER,
-    ZSWAP,
-    MGLRU,
-    READAHEAD("vma", "cluster", "none"),
-    /** If not 0, {@code memory.max} in pages. */
-    LIMIT(0, 4096),
-    /** Asynchronous I/O makes progress only while the program waits. */
-    SLOW_IO,
-    /** {@link #FAIL_NTH} also counts swap reads and writes. */
-    IO_ERRORS,
+    SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot"),
+    ORDER("the folio order", 0, 13),
+    SMALLER("all smaller folio orders are enabled too"),
+    ZSWAP("zswap is enabled"),
+    MGLRU("the multi-gen LRU is enabled"),
+    READAHEAD("the swap readahead, by default VMA-based", "vma cluster none"),
+    LIMIT("if not 0, memory.max in pages", 0, 4096),
+    SLOW_IO("asynchronous I/O advances only while the program waits"),
+    IO_ERRORS("fail-nth also counts swap reads and writes"),
     /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
-    CPUS(1, 2),
+    CPUS("the second thread of a race has its own CPU", 1, 2),
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
-    KMEM,
+    KMEM("kernel memory is charged to the cgroup: no cgroup.memory=nokmem"),
     /**
      * The program may make calls and races that the specification does not define. What it reads is not judged, but
      * the kernel must not crash, stall or leak.
      */
-    UNCHECKED,
-    /** Unchecked programs: what a thread that reads userfaultfd's events does about a fault. */
-    HANDLER("none", "fill", "unregister", "register"),
-    /** Unchecked programs: the hugetlb pool has enough pages, too few, or only surplus pages. */
-    POOL("ample", "tight", "surplus"),
+    UNCHECKED("reads are not judged; crashes, stalls and leaks are"),
+    HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
+    POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
     /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */
-    FAIL_NTH(0, 1000),
-    /** Any call: this many following calls run in another thread, starting {@link #DELAY} into this one. */
-    RACE(0, 4),
-    /** Any call: the process gets SIGKILL, {@link #DELAY} into the call. */
-    KILL,
-    /** In nanoseconds, which under QEMU's icount are instructions. */
-    DELAY(0, 100_000_000);
+    FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
+    RACE("this many following calls run in a second thread", 0, 4),
+    KILL("the process gets SIGKILL during the call"),
+    DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000);
 
+    /** Every call but the setup takes these. */
+    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, RACE, KILL, DELAY);
+
+    private final String meaning;
     private final int min;
     private final int max;
     private final List<String> words;
 
-    Arg() {
-        this("no", "yes");
+    Arg(String meaning) {
+        this(meaning, "no yes");
     }
 
-    Arg(String... words) {
+    Arg(String meaning, String words) {
+        this.meaning = meaning;
+        this.words = List.of(words.split(" "));
         this.min = 0;
-        this.max = words.length - 1;
-        this.words = List.of(words);
+        this.max = this.words.size() - 1;
     }
 
-    Arg(int min, int max) {
+    Arg(String meaning, int min, int max) {
+        this.meaning = meaning;
+        this.words = List.of();
         this.min = min;
         this.max = max;
-        this.words = List.of();
+    }
+
+    static Arg named(String text) {
+        return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
+    }
+
+    /** A phrase for legends and lists. */
+    public String meaning() {
+        return meaning;
     }
 
     public int min() {

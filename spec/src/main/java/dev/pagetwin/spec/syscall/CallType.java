@@ -1,203 +1,134 @@
 package dev.pagetwin.spec.syscall;
 
-import static dev.pagetwin.spec.syscall.Arg.BELOW;
-import static dev.pagetwin.spec.syscall.Arg.CHILD;
-import static dev.pagetwin.spec.syscall.Arg.DATA;
-import static dev.pagetwin.spec.syscall.Arg.DONTUNMAP;
-import static dev.pagetwin.spec.syscall.Arg.FILE;
-import static dev.pagetwin.spec.syscall.Arg.GRANULE;
-import static dev.pagetwin.spec.syscall.Arg.GRANULES;
-import static dev.pagetwin.spec.syscall.Arg.GROW;
-import static dev.pagetwin.spec.syscall.Arg.HUGETLB;
-import static dev.pagetwin.spec.syscall.Arg.IO_ERRORS;
-import static dev.pagetwin.spec.syscall.Arg.LEN;
-import static dev.pagetwin.spec.syscall.Arg.LIMIT;
-import static dev.pagetwin.spec.syscall.Arg.MAP;
-import static dev.pagetwin.spec.syscall.Arg.MGLRU;
-import static dev.pagetwin.spec.syscall.Arg.MODE;
-import static dev.pagetwin.spec.syscall.Arg.MTE;
-import static dev.pagetwin.spec.syscall.Arg.NODE;
-import static dev.pagetwin.spec.syscall.Arg.OFF;
-import static dev.pagetwin.spec.syscall.Arg.ORDER;
-import static dev.pagetwin.spec.syscall.Arg.PAGES;
-import static dev.pagetwin.spec.syscall.Arg.POPULATE;
-import static dev.pagetwin.spec.syscall.Arg.PROT;
-import static dev.pagetwin.spec.syscall.Arg.READAHEAD;
-import static dev.pagetwin.spec.syscall.Arg.SLOW_IO;
-import static dev.pagetwin.spec.syscall.Arg.SMALLER;
-import static dev.pagetwin.spec.syscall.Arg.SWAP;
-import static dev.pagetwin.spec.syscall.Arg.TAG;
-import static dev.pagetwin.spec.syscall.Arg.TO;
-import static dev.pagetwin.spec.syscall.Arg.VA;
-import static dev.pagetwin.spec.syscall.Arg.VARY;
-import static dev.pagetwin.spec.syscall.Arg.VIA;
-import static dev.pagetwin.spec.syscall.Arg.WALK;
-import static dev.pagetwin.spec.syscall.Arg.WP;
-
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Every call that a program can make: its name, its rule and its arguments. */
+/**
+ * Every call that a program can make: its syntax, its rule, and its limits in races. {@code pagetwin list calls} says
+ * what each means.
+ */
 public enum CallType {
     /** The settings with which a program starts; not a step. */
     SETUP(
-            "setup",
-            Rule.NEVER,
-            PAGES,
-            BELOW,
-            HUGETLB,
-            Arg.LOW,
-            Arg.TAGGED,
-            FILE,
-            Arg.ORIGIN,
-            Arg.SEALED,
-            SWAP,
-            ORDER,
-            SMALLER,
-            Arg.ZSWAP,
-            MGLRU,
-            READAHEAD,
-            LIMIT,
-            SLOW_IO,
-            IO_ERRORS,
-            Arg.CPUS,
-            Arg.KMEM,
-            Arg.UNCHECKED,
-            Arg.HANDLER,
-            Arg.POOL),
+            "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
+                    + " readahead limit slow-io io-errors cpus kmem unchecked handler pool",
+            Rule.UNDEFINED,
+            CallFlag.ALWAYS_CHECKED),
 
-    READ("read", Reads.READ, VA, LEN),
-    LOAD("load", Reads.LOAD, VA, GRANULE),
-    LDG("ldg", Reads.LDG, VA, GRANULE),
-    CHECKED_LOAD("checked-load", Reads.CHECKED_LOAD, VA, GRANULE, TAG),
-    VM_READ("vm.read", Reads.LOAD, VA, GRANULE),
-    MEM_READ("mem.read", Reads.MEM_READ, VA, GRANULE),
-    PTRACE_PEEK("ptrace.peek", Reads.PTRACE_PEEK, VA, GRANULE),
-    STORE("store", Writes.STORE, VA, LEN, GRANULE, GRANULES, DATA, VARY),
-    STG("stg", Writes.STG, VA, LEN, GRANULE, GRANULES, TAG, VARY),
-    VM_WRITE("vm.write", Writes.STORE, VA, GRANULE, DATA),
-    MEM_WRITE("mem.write", Writes.MEM_WRITE, VA, GRANULE, DATA),
-    PTRACE_POKE("ptrace.poke", Writes.PTRACE_POKE, VA, GRANULE, TAG),
-    PIN("pin", Pins.PIN, VA),
-    DMA("dma", Pins.DMA, VA, GRANULE, DATA),
-    UNPIN("unpin", Pins.UNPIN),
+    READ("read va len", Reads.READ, CallFlag.KILLABLE),
+    LOAD("load va granule", Reads.LOAD),
+    LDG("ldg va granule", Reads.LDG),
+    CHECKED_LOAD("checked-load va granule tag", Reads.CHECKED_LOAD),
+    VM_READ("vm.read va granule", Reads.LOAD, CallFlag.TEARS),
+    MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS),
+    PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.UNKILLABLE),
+    STORE("store va len granule granules data vary", Writes.STORE),
+    STG("stg va len granule granules tag vary", Writes.STG),
+    VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
+    MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
+    PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE, CallFlag.UNKILLABLE),
+    PIN("pin va", Pins.PIN, CallFlag.KILLABLE, CallFlag.USES_RING, CallFlag.NEEDS_FILE_SIZE),
+    DMA("dma va granule data", Pins.DMA, CallFlag.ALWAYS_CHECKED, CallFlag.USES_RING, CallFlag.TEARS),
+    UNPIN("unpin", Pins.UNPIN, CallFlag.USES_RING),
 
-    MMAP(
-            "mmap",
-            Mappings.MMAP,
-            VA,
-            LEN,
-            PROT,
-            MTE,
-            MAP,
-            OFF,
-            POPULATE,
-            Arg.NORESERVE,
-            Arg.GROWSDOWN,
-            Arg.DEVICE,
-            Arg.WIDE),
-    MUNMAP("munmap", Mappings.MUNMAP, VA, LEN),
-    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL),
-    MPROTECT("mprotect", Mappings.MPROTECT, VA, LEN, PROT, MTE),
-    MREMAP("mremap", Mappings.MREMAP, VA, LEN, TO, GROW, DONTUNMAP),
-    DETOUR("mremap.detour", Mappings.DETOUR, VA, OFF),
-    MLOCK("mlock", Locks.MLOCK, VA, LEN, POPULATE),
-    MUNLOCK("munlock", Locks.MUNLOCK, VA, LEN),
+    MMAP("mmap va len prot mte map off populate noreserve growsdown device wide", Mappings.MMAP, CallFlag.KILLABLE),
+    MUNMAP("munmap va len", Mappings.MUNMAP, CallFlag.KILLABLE),
+    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL, CallFlag.ALWAYS_CHECKED, CallFlag.UNKILLABLE, CallFlag.NO_RACE),
+    MPROTECT("mprotect va len prot mte", Mappings.MPROTECT, CallFlag.KILLABLE),
+    MREMAP("mremap va len to grow dontunmap", Mappings.MREMAP, CallFlag.KILLABLE),
+    DETOUR("mremap.detour va off", Mappings.DETOUR),
+    MLOCK("mlock va len populate", Locks.MLOCK, CallFlag.KILLABLE),
+    MUNLOCK("munlock va len", Locks.MUNLOCK),
     VMLCK("vmlck", Locks.VMLCK),
-    FORK("fork", Processes.FORK, CHILD),
+    FORK("fork child", Processes.FORK, CallFlag.ALWAYS_CHECKED, CallFlag.UNKILLABLE),
     EXIT("exit", Processes.EXIT),
 
-    DONTNEED("madvise.dontneed", Madvise.DONTNEED, VA, LEN),
-    DONTNEED_LOCKED("madvise.dontneed-locked", Madvise.DONTNEED_LOCKED, VA, LEN),
-    FREE("madvise.free", Madvise.FREE, VA, LEN),
-    DONTFORK("madvise.dontfork", Madvise.DONTFORK, VA, LEN),
-    DOFORK("madvise.dofork", Madvise.DOFORK, VA, LEN),
-    WIPEONFORK("madvise.wipeonfork", Madvise.WIPEONFORK, VA, LEN),
-    KEEPONFORK("madvise.keeponfork", Madvise.KEEPONFORK, VA, LEN),
-    GUARD_INSTALL("madvise.guard-install", Madvise.GUARD_INSTALL, VA, LEN),
-    GUARD_REMOVE("madvise.guard-remove", Madvise.GUARD_REMOVE, VA, LEN),
+    DONTNEED("madvise.dontneed va len", Madvise.DONTNEED, CallFlag.KILLABLE),
+    DONTNEED_LOCKED("madvise.dontneed-locked va len", Madvise.DONTNEED_LOCKED),
+    FREE("madvise.free va len", Madvise.FREE, CallFlag.KILLABLE),
+    DONTFORK("madvise.dontfork va len", Madvise.DONTFORK),
+    DOFORK("madvise.dofork va len", Madvise.DOFORK),
+    WIPEONFORK("madvise.wipeonfork va len", Madvise.WIPEONFORK),
+    KEEPONFORK("madvise.keeponfork va len", Madvise.KEEPONFORK),
+    GUARD_INSTALL("madvise.guard-install va len", Madvise.GUARD_INSTALL, CallFlag.KILLABLE),
+    GUARD_REMOVE("madvise.guard-remove va len", Madvise.GUARD_REMOVE),
 
-    REMOVE("madvise.remove", FileCalls.REMOVE, VA, LEN),
-    PUNCH("punch", FileCalls.PUNCH, OFF, LEN, GRANULE),
-    TRUNCATE("truncate", FileCalls.TRUNCATE, OFF, GRANULE),
-    FILE_READ("file.read", FileCalls.READ, OFF, GRANULE),
-    FILE_SPLICE("file.splice", FileCalls.SPLICE, OFF, GRANULE),
-    FILE_UDMABUF("file.udmabuf", FileCalls.UDMABUF, OFF, GRANULE),
-    FILE_WRITE("file.write", FileCalls.WRITE, OFF, GRANULE, DATA),
+    REMOVE("madvise.remove va len", FileCalls.REMOVE),
+    PUNCH("punch off len granule", FileCalls.PUNCH),
+    TRUNCATE("truncate off granule", FileCalls.TRUNCATE, CallFlag.GROWS_FILE, CallFlag.NEEDS_FILE_SIZE),
+    FILE_READ("file.read off granule", FileCalls.READ, CallFlag.TEARS),
+    FILE_SPLICE("file.splice off granule", FileCalls.SPLICE, CallFlag.HOLDS_PAGE),
+    FILE_UDMABUF("file.udmabuf off granule", FileCalls.UDMABUF, CallFlag.HOLDS_PAGE),
+    FILE_WRITE("file.write off granule data", FileCalls.WRITE, CallFlag.GROWS_FILE, CallFlag.TEARS),
 
-    UFFD_REGISTER("uffd.register", Userfaultfd.REGISTER, VA, LEN, MODE, Arg.ENDS_WP),
-    UFFD_UNREGISTER("uffd.unregister", Userfaultfd.UNREGISTER, VA, LEN),
-    UFFD_PROTECT("uffd.protect", Userfaultfd.PROTECT, VA, LEN, WP),
-    UFFD_COPY("uffd.copy", Userfaultfd.COPY, VA, LEN, WP),
-    UFFD_ZERO("uffd.zero", Userfaultfd.ZERO, VA, LEN),
-    UFFD_CONTINUE("uffd.continue", Userfaultfd.CONTINUE, VA, LEN),
-    UFFD_MOVE("uffd.move", Userfaultfd.MOVE, VA, LEN, TO),
+    UFFD_REGISTER("uffd.register va len mode ends-wp", Userfaultfd.REGISTER),
+    UFFD_UNREGISTER("uffd.unregister va len", Userfaultfd.UNREGISTER),
+    UFFD_PROTECT("uffd.protect va len wp", Userfaultfd.PROTECT),
+    UFFD_COPY("uffd.copy va len wp", Userfaultfd.COPY, CallFlag.FILLS),
+    UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS),
+    UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
+    UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.KILLABLE, CallFlag.FILLS),
 
     // Only unchecked programs make these.
-    UFFD_POISON("uffd.poison", Rule.UNDEFINED, VA, LEN),
+    UFFD_POISON("uffd.poison va len", Rule.UNDEFINED),
     UFFD_CLOSE("uffd.close", Rule.UNDEFINED),
-    FILE_RESIZE("file.resize", Rule.UNDEFINED, OFF),
+    FILE_RESIZE("file.resize off", Rule.UNDEFINED),
     FILE_SEAL("file.seal", Rule.UNDEFINED),
-    REMAP_FILE_PAGES("remap-file-pages", Rule.UNDEFINED, VA, LEN, OFF),
+    REMAP_FILE_PAGES("remap-file-pages va len off", Rule.UNDEFINED),
 
     // No process may notice any of the following, whatever they return.
-    PAGEOUT("madvise.pageout", Rule.INVISIBLE, VA, LEN),
-    COLD("madvise.cold", Rule.INVISIBLE, VA, LEN),
-    WILLNEED("madvise.willneed", Rule.INVISIBLE, VA, LEN),
-    POPULATE_READ("madvise.populate-read", Rule.INVISIBLE, VA, LEN),
-    POPULATE_WRITE("madvise.populate-write", Rule.INVISIBLE, VA, LEN),
-    HUGEPAGE("madvise.hugepage", Rule.INVISIBLE, VA, LEN),
-    NOHUGEPAGE("madvise.nohugepage", Rule.INVISIBLE, VA, LEN),
-    UNMERGEABLE("madvise.unmergeable", Rule.INVISIBLE, VA, LEN),
-    COLLAPSE("collapse", Rule.INVISIBLE, VA, LEN),
-    SOFT_OFFLINE("soft-offline", Rule.INVISIBLE, VA),
-    /** {@code MADV_MERGEABLE}, and enough scans of ksmd to merge. */
-    KSM("ksm", Rule.INVISIBLE, VA, LEN),
-    /** Splits the folio at a page into folios of an order, through debugfs. */
-    SPLIT("split", Rule.SPLIT, VA, ORDER),
-    MIGRATE("migrate", Rule.INVISIBLE, VA, LEN, NODE, VIA),
-    INSPECT("inspect", Rule.INVISIBLE, VA, LEN, WALK),
-    /** Takes references to as many pages as a pipe holds, with vmsplice, and drops those that were taken before. */
-    HOLD("hold", Rule.INVISIBLE, VA, LEN),
-    /** Drops those references. */
-    RELEASE("release", Rule.INVISIBLE),
-    FALLOCATE("fallocate", Rule.INVISIBLE, OFF, LEN),
-    /** {@code fsync}, then {@code POSIX_FADV_DONTNEED}. */
+    PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
+    COLD("madvise.cold va len", Rule.INVISIBLE),
+    WILLNEED("madvise.willneed va len", Rule.INVISIBLE),
+    POPULATE_READ("madvise.populate-read va len", Rule.INVISIBLE),
+    POPULATE_WRITE("madvise.populate-write va len", Rule.INVISIBLE),
+    HUGEPAGE("madvise.hugepage va len", Rule.INVISIBLE),
+    NOHUGEPAGE("madvise.nohugepage va len", Rule.INVISIBLE),
+    UNMERGEABLE("madvise.unmergeable va len", Rule.INVISIBLE),
+    COLLAPSE("collapse va len", Rule.INVISIBLE),
+    SOFT_OFFLINE("soft-offline va", Rule.INVISIBLE),
+    KSM("ksm va len", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_KSMD),
+    SPLIT("split va order", Rule.SPLIT, CallFlag.ALWAYS_CHECKED),
+    MIGRATE("migrate va len node via", Rule.INVISIBLE),
+    INSPECT("inspect va len walk", Rule.INVISIBLE),
+    HOLD("hold va len", Rule.INVISIBLE, CallFlag.USES_PIPE),
+    RELEASE("release", Rule.INVISIBLE, CallFlag.USES_PIPE),
+    FALLOCATE("fallocate off len", Rule.INVISIBLE),
     FILE_SYNC("file.sync", Rule.INVISIBLE),
-    /** {@code memory.reclaim} of the cgroup that holds all processes. */
-    RECLAIM("reclaim", Rule.INVISIBLE, LEN),
-    /** {@code swapoff} of the device in use, then {@code swapon} of the one named. */
-    SWAPOFF("swapoff", Rule.INVISIBLE, SWAP),
-    /** Sets the folio order for later page faults. */
-    THP("thp", Rule.INVISIBLE, ORDER, SMALLER),
-    ZSWAP("zswap", Rule.INVISIBLE, Arg.ZSWAP),
-    /** Changes a setting from its default, or back. */
-    TUNE("tune", Rule.INVISIBLE, Arg.KNOB),
-    /** Forks children that do nothing, and kills them when all exist. */
-    FORK_IDLE("fork.idle", Rule.INVISIBLE, Arg.COUNT),
-    /** Lets NUMA balancing arm hinting faults, which may then migrate their pages ({@code task_numa_work}). */
-    NUMA_SCAN("numa.scan", Rule.INVISIBLE),
+    RECLAIM("reclaim len", Rule.INVISIBLE),
+    SWAPOFF("swapoff swap", Rule.INVISIBLE, CallFlag.NOT_REENTRANT),
+    THP("thp order smaller", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
+    ZSWAP("zswap zswap", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
+    TUNE("tune knob", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_KSMD),
+    FORK_IDLE("fork.idle count", Rule.INVISIBLE, CallFlag.UNKILLABLE),
+    NUMA_SCAN("numa.scan", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     KHUGEPAGED("khugepaged", Rule.INVISIBLE),
     COMPACT("compact", Rule.INVISIBLE),
-    /** Runs the shrinkers, among them those of deferred splits and of zswap. */
     SHRINK_SLAB("shrink-slab", Rule.INVISIBLE);
 
     private final String text;
     private final Rule rule;
     private final Set<Arg> args;
+    private final Set<CallFlag> flags;
 
-    CallType(String text, Rule rule, Arg... own) {
-        this.text = text;
+    /** @param syntax the name, and the arguments other than {@link Arg#COMMON} */
+    CallType(String syntax, Rule rule, CallFlag... flags) {
+        String[] words = syntax.split(" ");
+        this.text = words[0];
         this.rule = rule;
-        this.args = rule == Rule.NEVER
-                ? EnumSet.noneOf(Arg.class)
-                : EnumSet.of(Arg.MM, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.DELAY);
-        this.args.addAll(List.of(own));
+        this.flags = Set.of(flags);
+        this.args = text.equals("setup") ? EnumSet.noneOf(Arg.class) : EnumSet.copyOf(Arg.COMMON);
+        Stream.of(words).skip(1).map(Arg::named).forEach(args::add);
     }
 
-    static CallType named(String text) {
+    /**
+     * The inverse of {@link #text()}.
+     *
+     * @throws IllegalArgumentException if there is no such call
+     */
+    public static CallType named(String text) {
         return Stream.of(values())
                 .filter(type -> type.text.equals(text))
                 .findFirst()
@@ -219,12 +150,21 @@ public enum CallType {
 
     /** Whether the call must leave all data, tags and VMAs as they are, and may return anything. */
     public boolean invisible() {
-        return rule == Rule.INVISIBLE || rule == Rule.SPLIT;
+        return rule.judge() == Rule.INVISIBLE.judge();
+    }
+
+    /** Whether the specification lets the call return an error wherever it is made. */
+    public boolean mayReturnError() {
+        return invisible() || rule.judge() == Rule.ANY_RESULT || has(CallFlag.FILLS);
     }
 
     /** Whether the call is a memory access, whose result tells when it took effect. */
     public boolean access() {
-        return rule.effect() == Rule.NO_EFFECT && (this == READ || takes(GRANULE));
+        return rule.effect() == Rule.NO_EFFECT && (this == READ || takes(Arg.GRANULE));
+    }
+
+    boolean has(CallFlag flag) {
+        return flags.contains(flag);
     }
 
     Rule rule() {

@@ -13,13 +13,13 @@ final class Faults {
         Fault fault = seen.pages().get(i).fault();
         // ptrace uses FOLL_FORCE, so it writes to read-only private pages too.
         boolean permitted = page.vma().permits(call.type() == CallType.PTRACE_POKE ? Flag.READ : access);
-        boolean excused = seen.mayFail() || userfault(memory, page, access);
+        boolean mayFail = seen.mayFail() || userfault(memory, page, access);
         boolean allowed = switch (fault) {
             case NONE -> permitted;
             case TAG_CHECK -> permitted && call.type() == CallType.CHECKED_LOAD;
             case SIGSEGV -> !permitted;
-            case SIGBUS -> permitted && excused;
-            case ERROR -> !permitted || excused;
+            case SIGBUS -> permitted && mayFail;
+            case ERROR -> !permitted || mayFail;
         };
         if (!allowed) {
             throw Violation.fault(call, i, fault, permitted ? Fault.NONE : Fault.SIGSEGV);

@@ -24,7 +24,7 @@ final class FileCalls {
 
     /** {@code MADV_REMOVE}: punches out the pages that a range maps. */
     static final Rule REMOVE = Rule.changing(
-            PUNCH.guard().and(Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED))),
+            PUNCH.precondition().and(Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED))),
             FileCalls::remove);
 
     static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read);
@@ -60,7 +60,7 @@ final class FileCalls {
 
     /** A private copy survives a hole in shmem, unless it is the zero page; hugetlbfs drops it if it gets the VMA's lock ({@code hugetlb_vmdelete_list}). */
     private static Page punched(Memory memory, Page page) {
-        boolean copied = !Sets.any(page.values(), value -> value.own() == null || Content.ZERO.equals(value.own()));
+        boolean copied = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
         return (copied && !memory.hugetlb() ? page : page.or(page.zapped().values())).with(Flag.PINNED, false);
     }
 

@@ -7,6 +7,7 @@ final class Locks {
     /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
     static final Rule MLOCK = new Rule(
             Rule.every(Vma::mapped),
+            Rule.ALWAYS,
             (memory, call, seen) -> seen.mayFail() || !populates(memory, call) ? memory : Rule.returns(0, memory, seen),
             (memory, call) -> memory.update(
                     call.range(),

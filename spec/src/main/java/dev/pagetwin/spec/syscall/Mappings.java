@@ -8,10 +8,7 @@ import java.util.stream.IntStream;
 /** The calls that create, change, move and remove VMAs. */
 final class Mappings {
     /** With {@code MAP_FIXED} ({@code mmap_region}). */
-    static final Rule MMAP = Rule.changing(Mappings::mappable, (memory, call) -> {
-        Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
-        return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
-    });
+    static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::mmapLimit);
 
     static final Rule MUNMAP = Rule.changing(Rule.ALWAYS, Rule.eachPage(page -> Page.HOLE));
 
@@ -22,31 +19,38 @@ final class Mappings {
             (memory, call) -> memory.update(call.range(), page -> new Page(protect(page.vma(), call), page.values())));
 
     /** Moves pages with their data and tags, or grows in place ({@code move_vma}, {@code move_page_tables}). */
-    static final Rule MREMAP = Rule.changing(Mappings::remappable, Mappings::remap);
+    static final Rule MREMAP =
+            Rule.changing(Mappings::remappable, Mappings::remap).limitedTo(Mappings::mremapLimit);
 
     /** Unmaps everything. The result is what {@code VmLck} and {@code HugetlbPages} still count. */
     static final Rule MUNMAP_ALL = Rule.changing(
-            (memory, call) -> !call.has(Arg.FAIL_NTH),
-            (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE));
+                    Rule.ALWAYS, (memory, call) -> memory.set(new Range(call.mm(), 0, memory.pages()), i -> Page.HOLE))
+            .limitedTo(Rule::noInjection);
 
     /** Moves the rest of a wide VMA far away and back, which moves whole page tables ({@code move_normal_pud}). */
-    static final Rule DETOUR = Rule.changing(
-            (memory, call) -> memory.all(
-                            new Range(call.mm(), call.va(), memory.pages() - call.va()),
-                            vma -> vma.mapped() && !vma.registered())
-                    && !call.has(Arg.FAIL_NTH),
-            Rule.NO_EFFECT);
+    static final Rule DETOUR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
+            .limitedTo(Rule::noInjection)
+            .limitedTo((memory, call) -> memory.all(
+                    new Range(call.mm(), call.va(), memory.pages() - call.va()),
+                    vma -> vma.mapped() && !vma.registered()));
 
     private Mappings() {}
 
     private static boolean mappable(Memory memory, Call call) {
         Vma vma = vma(call);
-        return !(vma.has(Flag.MTE) && memory.onDisk(vma))
-                && !(vma.has(Flag.DROPPABLE) && memory.hugetlb())
-                && (vma.fileBacked() || !call.has(Arg.OFF))
-                && (!call.has(Arg.WIDE) || call.range().end() == memory.pages() && !call.has(Arg.POPULATE))
+        return !(vma.has(Flag.MTE) && memory.onDisk(vma)) && !(vma.has(Flag.DROPPABLE) && memory.hugetlb());
+    }
+
+    private static boolean mmapLimit(Memory memory, Call call) {
+        return (vma(call).fileBacked() || !call.has(Arg.OFF))
+                && (!call.has(Arg.WIDE) || call.range().end() == memory.pages())
                 && !call.has(Arg.GROWSDOWN)
                 && !call.has(Arg.DEVICE);
+    }
+
+    private static Memory map(Memory memory, Call call) {
+        Vma first = vma(call).with(Flag.HUGETLB, memory.hugetlb());
+        return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
     }
 
     private static Vma vma(Call call) {
@@ -69,26 +73,31 @@ final class Mappings {
         Vma first = memory.vma(call.mm(), call.va());
         boolean uniform = IntStream.range(0, call.len())
                 .allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
-        if (!first.mapped() || !uniform || first.offset() + call.destination().len() > memory.pages()) {
+        boolean grows = call.has(Arg.GROW);
+        boolean keepsSource = call.has(Arg.DONTUNMAP);
+        if (!first.mapped() || !uniform || grows && keepsSource || memory.hugetlb() && (grows || keepsSource)) {
             return false;
         }
-        if (memory.hugetlb() && (call.has(Arg.GROW) || call.has(Arg.DONTUNMAP))) {
+        Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
+        return !inPlace(call) || grows && memory.all(added, vma -> !vma.mapped());
+    }
+
+    private static boolean mremapLimit(Memory memory, Call call) {
+        Vma first = memory.vma(call.mm(), call.va());
+        if (first.offset() + call.destination().len() > memory.pages()) {
             return false;
         }
         // A move that fails half-way cannot be repeated if its source stays mapped.
-        if (call.has(Arg.DONTUNMAP) && (call.has(Arg.GROW) || call.has(Arg.FAIL_NTH) && call.len() > 1)) {
+        if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
             return false;
         }
         // It unlocks the whole source VMA, whose bounds are the kernel's choice.
         if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !isolated(memory, call)) {
             return false;
         }
-        if (inPlace(call)) {
-            Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
-            return call.has(Arg.GROW) && memory.all(added, vma -> !vma.mapped());
-        }
-        // A range that moves onto itself takes two system calls, by way of a free place.
-        return !call.range().overlaps(call.destination())
+        // The executor moves a range onto itself with two system calls, by way of a free address.
+        return inPlace(call)
+                || !call.range().overlaps(call.destination())
                 || !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
     }
 

@@ -72,27 +72,16 @@ public final class Memory {
     }
 
     Set<Content> contents(Vma vma, Value value) {
-        Content own = value.own();
-        return own == null ? file(vma.offset()) : Set.of(own);
+        Content anon = value.anon();
+        return anon == null ? file(vma.offset()) : Set.of(anon);
     }
 
     /** Whether the specification says what this call does in this state. It depends only on the VMAs. */
     public boolean defines(Call call) {
-        return fits(call) && call.type().rule().guard().test(this, call);
-    }
-
-    /** Whether the caller exists, and the arguments are within their bounds. */
-    boolean fits(Call call) {
-        for (Arg arg : call.type().args()) {
-            if (call.get(arg) < arg.min() || call.get(arg) > arg.max()) {
-                return false;
-            }
-        }
-        return alive(call.mm())
-                && !(call.has(Arg.WIDE) && setup.has(Arg.LOW))
-                && Math.max(call.range().end(), call.destination().end()) <= pages()
-                && call.get(Arg.OFF) + call.len() <= pages()
-                && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
+        Rule rule = call.type().rule();
+        return Limits.fits(this, call)
+                && rule.precondition().test(this, call)
+                && rule.limit().test(this, call);
     }
 
     boolean onDisk(Vma vma) {

@@ -7,14 +7,16 @@ import java.util.function.UnaryOperator;
 final class Pins {
     /** Dirties a page and pins it for writing. A process has one pin; an earlier one ends. */
     static final Rule PIN = Rule.changing(
-            Pins::pinnable,
-            (memory, call) -> write(unpin(memory, call), call, content -> content)
-                    .update(call.range(), page -> page.with(Flag.PINNED, true)));
+                    Pins::pinnable,
+                    (memory, call) -> write(unpin(memory, call), call, content -> content)
+                            .update(call.range(), page -> page.with(Flag.PINNED, true)))
+            .limitedTo(Pins::pinLimit);
 
     /** Writes through the pin, not through the page tables. */
     static final Rule DMA = Rule.changing(
-            Rule.every(vma -> vma.has(Flag.PINNED) && !vma.registered()),
-            (memory, call) -> write(memory, call, Writes.change(call, 0)));
+                    Rule.every(vma -> vma.has(Flag.PINNED)),
+                    (memory, call) -> write(memory, call, Writes.change(call, 0)))
+            .limitedTo(Rule.every(vma -> !vma.registered()));
 
     static final Rule UNPIN = Rule.changing(Rule.ALWAYS, Pins::unpin);
 
@@ -22,13 +24,14 @@ final class Pins {
 
     private static boolean pinnable(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
+        return vma.permits(Flag.WRITE) && !memory.onDisk(vma);
+    }
+
+    private static boolean pinLimit(Memory memory, Call call) {
+        Vma vma = memory.vma(call.mm(), call.va());
         // io_uring takes address 0 for no buffer.
         boolean nullPointer = memory.setup().has(Arg.LOW) && call.va() == 0;
-        return !nullPointer
-                && vma.permits(Flag.WRITE)
-                && !vma.registered()
-                && !vma.has(Flag.DROPPABLE)
-                && !memory.onDisk(vma);
+        return !nullPointer && !vma.registered() && !vma.has(Flag.DROPPABLE);
     }
 
     private static Memory write(Memory memory, Call call, UnaryOperator<Content> change) {

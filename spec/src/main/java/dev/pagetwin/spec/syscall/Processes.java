@@ -6,10 +6,13 @@ import java.util.List;
 /** {@code fork} ({@code dup_mmap}) and {@code exit} ({@code exit_mmap}). */
 final class Processes {
     static final Rule FORK = Rule.changing(
-            (memory, call) -> !memory.alive(call.get(Arg.CHILD)),
-            (memory, call) -> memory.withProcess(
-                    call.get(Arg.CHILD),
-                    memory.process(call.mm()).stream().map(Processes::inherited).toList()));
+                    Rule.ALWAYS,
+                    (memory, call) -> memory.withProcess(
+                            call.get(Arg.CHILD),
+                            memory.process(call.mm()).stream()
+                                    .map(Processes::inherited)
+                                    .toList()))
+            .limitedTo((memory, call) -> !memory.alive(call.get(Arg.CHILD)));
 
     static final Rule EXIT = Rule.changing(Rule.ALWAYS, (memory, call) -> memory.withProcess(call.mm(), List.of()));
 

@@ -18,7 +18,7 @@ final class Reads {
     static final Rule LOAD = Rule.observing(Rule.ALWAYS, reading(Field.DATA));
 
     /** Through {@code /proc/self/mem} ({@code __access_remote_vm}). */
-    static final Rule MEM_READ = Rule.observing(Rule.every(vma -> vma.permits(Flag.READ)), reading(Field.DATA));
+    static final Rule MEM_READ = LOAD.limitedTo(Rule.every(vma -> vma.permits(Flag.READ)));
 
     static final Rule LDG = Rule.observing(Rule.ALWAYS, reading(Field.TAG));
 
@@ -26,8 +26,8 @@ final class Reads {
     static final Rule PTRACE_PEEK = Rule.observing(Rule.every(Reads::showsTags), reading(Field.TAG));
 
     /** A load through a tagged pointer, with synchronous tag checks. A failed allocation would lose the signal's code. */
-    static final Rule CHECKED_LOAD = Rule.observing(
-            Rule.every(Reads::showsTags).and((memory, call) -> !call.has(Arg.FAIL_NTH)), Reads::checkedLoad);
+    static final Rule CHECKED_LOAD =
+            Rule.observing(Rule.every(Reads::showsTags), Reads::checkedLoad).limitedTo(Rule::noInjection);
 
     private Reads() {}
 

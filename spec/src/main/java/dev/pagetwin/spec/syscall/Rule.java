@@ -6,41 +6,52 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What the specification says about one type of call.
+ * What the specification says about one type of call. It defines the call where both precondition and limit hold.
  *
- * <p>The guard reads only VMAs, and only the effect changes them. So the VMAs after each call are known before a program
+ * <p>Those read only VMAs, and only the effect changes VMAs. So the VMAs after each call are known before a program
  * runs, and a whole program can be sent to a kernel at once.
  *
- * @param guard whether the specification defines the call in this state
+ * @param precondition what Linux requires; without it the call fails or does something else
+ * @param limit what the executor or this specification requires, although Linux does not
  * @param judge checks what the process observed, and applies the changes that depend on it
  * @param effect the changes that follow in any case
  */
-record Rule(BiPredicate<Memory, Call> guard, Judge judge, BiFunction<Memory, Call, Memory> effect) {
+record Rule(
+        BiPredicate<Memory, Call> precondition,
+        BiPredicate<Memory, Call> limit,
+        Judge judge,
+        BiFunction<Memory, Call, Memory> effect) {
     static final BiPredicate<Memory, Call> ALWAYS = (memory, call) -> true;
     static final BiFunction<Memory, Call, Memory> NO_EFFECT = (memory, call) -> memory;
+    static final Judge ANY_RESULT = (memory, call, seen) -> memory;
     static final Rule INVISIBLE = observing(ALWAYS, (memory, call, seen) -> memory);
+
     /** Only the orders that every kernel supports. */
-    static final Rule SPLIT = observing(
-            (memory, call) ->
-                    !call.has(Arg.ORDER) || call.get(Arg.ORDER) > 1 && memory.all(call.range(), Vma::anonymous),
-            INVISIBLE.judge());
+    static final Rule SPLIT = INVISIBLE.limitedTo((memory, call) ->
+            !call.has(Arg.ORDER) || call.get(Arg.ORDER) > 1 && memory.all(call.range(), Vma::anonymous));
 
-    static final Rule NEVER = changing(ALWAYS.negate(), NO_EFFECT);
-
-    static final Rule UNDEFINED = changing(ALWAYS.negate(), NO_EFFECT);
+    static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
 
     interface Judge {
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
     }
 
     /** A call that changes no VMA. */
-    static Rule observing(BiPredicate<Memory, Call> guard, Judge judge) {
-        return new Rule(guard, judge, NO_EFFECT);
+    static Rule observing(BiPredicate<Memory, Call> precondition, Judge judge) {
+        return new Rule(precondition, ALWAYS, judge, NO_EFFECT);
     }
 
     /** A call that must succeed. */
-    static Rule changing(BiPredicate<Memory, Call> guard, BiFunction<Memory, Call, Memory> effect) {
-        return new Rule(guard, (memory, call, seen) -> returns(0, memory, seen), effect);
+    static Rule changing(BiPredicate<Memory, Call> precondition, BiFunction<Memory, Call, Memory> effect) {
+        return new Rule(precondition, ALWAYS, (memory, call, seen) -> returns(0, memory, seen), effect);
+    }
+
+    Rule requiring(BiPredicate<Memory, Call> more) {
+        return new Rule(precondition.and(more), limit, judge, effect);
+    }
+
+    Rule limitedTo(BiPredicate<Memory, Call> more) {
+        return new Rule(precondition, limit.and(more), judge, effect);
     }
 
     static Memory returns(long expected, Memory memory, Observation seen) throws Violation {
@@ -50,7 +61,7 @@ record Rule(BiPredicate<Memory, Call> guard, Judge judge, BiFunction<Memory, Cal
         return memory;
     }
 
-    /** A guard: the VMA of every page that the call names passes the test. */
+    /** Whether the VMA of every page that the call names passes the test. */
     static BiPredicate<Memory, Call> every(Predicate<Vma> test) {
         return (memory, call) -> memory.all(call.range(), test);
     }
@@ -58,6 +69,10 @@ record Rule(BiPredicate<Memory, Call> guard, Judge judge, BiFunction<Memory, Cal
     /** An effect on every page that the call names. */
     static BiFunction<Memory, Call, Memory> eachPage(UnaryOperator<Page> change) {
         return (memory, call) -> memory.update(call.range(), change);
+    }
+
+    static boolean noInjection(Memory memory, Call call) {
+        return !call.has(Arg.FAIL_NTH);
     }
 
     static boolean notHugetlb(Memory memory, Call call) {

@@ -1,9 +1,7 @@
 package dev.pagetwin.spec.syscall;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -12,35 +10,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A race must be linearizable per page: for each page, the first call takes effect before, between or after the others.
  */
 public record Step(List<Call> calls) {
-    /** Calls that share a file descriptor or a global setting, so that two of a group cannot overlap. */
-    private static final List<Set<CallType>> EXCLUSIVE = List.of(
-            EnumSet.of(CallType.PIN, CallType.DMA, CallType.UNPIN),
-            EnumSet.of(CallType.TRUNCATE, CallType.FILE_WRITE),
-            EnumSet.of(CallType.TRUNCATE, CallType.PIN),
-            EnumSet.of(CallType.SWAPOFF),
-            EnumSet.of(CallType.THP),
-            EnumSet.of(CallType.ZSWAP),
-            EnumSet.of(CallType.NUMA_SCAN),
-            EnumSet.of(CallType.TUNE, CallType.KSM),
-            EnumSet.of(CallType.HOLD, CallType.RELEASE));
-
-    /** Even an unchecked program cannot make these unless they are defined. */
-    private static final Set<CallType> GUARDED =
-            EnumSet.of(CallType.SETUP, CallType.FORK, CallType.DMA, CallType.SPLIT, CallType.MUNMAP_ALL);
-
-    /** The calls whose result tells which pages were empty. */
-    private static final Set<CallType> FILLS = EnumSet.of(CallType.UFFD_COPY, CallType.UFFD_ZERO, CallType.UFFD_MOVE);
-
-    /** The kernel copies their granule with several instructions, so another access can tear it. */
-    private static final Set<CallType> COPIES = EnumSet.of(
-            CallType.VM_READ,
-            CallType.VM_WRITE,
-            CallType.MEM_READ,
-            CallType.MEM_WRITE,
-            CallType.FILE_READ,
-            CallType.FILE_WRITE,
-            CallType.DMA);
-
     public Step(Call call) {
         this(List.of(call));
     }
@@ -60,9 +29,8 @@ public record Step(List<Call> calls) {
      */
     public @Nullable Memory predict(Memory before) {
         if (first().get(Arg.RACE) != calls.size() - 1
-                || race() && !mayOverlap(before)
-                || first().has(Arg.KILL) && !killable(before)
-                || !Settings.consistent(before.setup())) {
+                || !Limits.allow(before, this)
+                || race() && !before.unchecked() && !linearizable()) {
             return null;
         }
         Memory after = null;
@@ -70,9 +38,9 @@ public record Step(List<Call> calls) {
             Memory memory = before;
             for (int index : order) {
                 Call call = calls.get(index);
-                if (memory.defines(call) || tolerated(memory, call) && call.has(Arg.KILL)) {
+                if (memory.defines(call) || Limits.allowUndefined(memory, call) && call.has(Arg.KILL)) {
                     memory = effect(memory, call);
-                } else if (!tolerated(memory, call)) {
+                } else if (!Limits.allowUndefined(memory, call)) {
                     return null;
                 }
             }
@@ -82,13 +50,6 @@ public record Step(List<Call> calls) {
             after = memory;
         }
         return after;
-    }
-
-    private static boolean tolerated(Memory memory, Call call) {
-        return memory.unchecked()
-                && memory.fits(call)
-                && !GUARDED.contains(call.type())
-                && !(call.has(Arg.WIDE) && call.has(Arg.POPULATE));
     }
 
     static Memory effect(Memory memory, Call call) {
@@ -111,41 +72,15 @@ public record Step(List<Call> calls) {
         return orders;
     }
 
-    /** A killed call reports nothing, so it must be one that other processes cannot notice. */
-    private boolean killable(Memory before) {
-        return !race()
-                && switch (first().type()) {
-                    case READ, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE, PIN ->
-                        true;
-                    case THP, ZSWAP, NUMA_SCAN, KSM, TUNE, FORK, FORK_IDLE, PTRACE_PEEK, PTRACE_POKE, MUNMAP_ALL ->
-                        false;
-                    default -> first().type().invisible() || before.unchecked();
-                };
-    }
-
-    private boolean mayOverlap(Memory before) {
-        int mm = calls.get(1).mm();
-        return before.alive(mm)
-                && calls.stream().noneMatch(call -> call.type() == CallType.MUNMAP_ALL)
-                && calls.stream()
-                        .skip(1)
-                        .allMatch(call -> call.mm() == mm
-                                && call.type() != CallType.EXIT
-                                && !call.has(Arg.RACE)
-                                && !call.has(Arg.KILL)
-                                && !excludes(call))
-                && (before.unchecked() || linearizable());
-    }
-
-    private boolean excludes(Call other) {
-        return EXCLUSIVE.stream().anyMatch(group -> group.contains(first().type()) && group.contains(other.type()));
-    }
-
+    /** Whether Linux makes these calls atomic per page. */
     private boolean linearizable() {
         return (first().type().access() || first().type().invisible() || orderedByOnePage())
                 && calls.stream().allMatch(Step::atomicPerPage)
                 && !seesHalfOfMunmap()
-                && calls.stream().skip(1).noneMatch(call -> disturbs(first(), call) || disturbs(call, first()));
+                && calls.stream()
+                        .skip(1)
+                        .noneMatch(call ->
+                                exposesIntermediateState(first(), call) || exposesIntermediateState(call, first()));
     }
 
     /**
@@ -155,7 +90,8 @@ public record Step(List<Call> calls) {
     private boolean orderedByOnePage() {
         List<Call> others =
                 calls.stream().skip(1).filter(call -> !call.type().invisible()).toList();
-        return calls.stream().noneMatch(call -> call.type().access() || FILLS.contains(call.type()))
+        return calls.stream()
+                        .noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS))
                 || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
     }
 
@@ -180,19 +116,17 @@ public record Step(List<Call> calls) {
     }
 
     /** Whether one call passes through a state that the other could see, and that no order of the two explains. */
-    private static boolean disturbs(Call call, Call other) {
+    private static boolean exposesIntermediateState(Call call, Call other) {
         if (other.type().invisible()) {
             return false;
         }
         if (call.type() == CallType.DETOUR) {
             return call.mm() == other.mm();
         }
-        // A pipe or dma-buf holds the page itself, so it shows what is written after the page has left the file.
-        if (call.type() == CallType.FILE_SPLICE || call.type() == CallType.FILE_UDMABUF) {
+        if (call.type().has(CallFlag.HOLDS_PAGE)) {
             return true;
         }
-
-        if (COPIES.contains(call.type())
+        if (call.type().has(CallFlag.TEARS)
                 && call.get(Arg.GRANULE) == other.get(Arg.GRANULE)
                 && other.type().access()
                 && (call.type().takes(Arg.DATA) || other.type().takes(Arg.DATA))) {

@@ -12,19 +12,11 @@ final class Userfaultfd {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
 
     /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */
-    static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, (memory, call) -> {
-        String mode = Arg.MODE.text(call.get(Arg.MODE));
-        return memory.update(
-                call.range(),
-                page -> (mode.contains("wp")
-                                ? page
-                                : page.or(page.unregistered().values()))
-                        .with(Flag.UFFD_MISSING, mode.contains("missing"))
-                        .with(Flag.UFFD_WP, mode.contains("wp"))
-                        .with(Flag.UFFD_MINOR, mode.contains("minor")));
-    });
+    static final Rule REGISTER = Rule.changing(Userfaultfd::registrable, Userfaultfd::register)
+            .limitedTo(Rule.every(vma -> !vma.has(Flag.GUARD)));
 
-    static final Rule UNREGISTER = Rule.changing(REGISTERED, Rule.eachPage(Page::unregistered));
+    static final Rule UNREGISTER =
+            Rule.changing(Rule.ALWAYS, Rule.eachPage(Page::unregistered)).limitedTo(REGISTERED);
 
     /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). */
     static final Rule PROTECT = Rule.changing(
@@ -41,7 +33,7 @@ final class Userfaultfd {
             Rule.observing(REGISTERED, eachDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 
     /** {@code UFFDIO_CONTINUE} only maps what the file has. */
-    static final Rule CONTINUE = Rule.observing(Rule.every(vma -> vma.has(Flag.UFFD_MINOR)), Rule.INVISIBLE.judge());
+    static final Rule CONTINUE = Rule.observing(Rule.every(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
     /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
     static final Rule MOVE = Rule.observing(Userfaultfd::movable, eachDone(Userfaultfd::move));
@@ -70,7 +62,6 @@ final class Userfaultfd {
                 call.range(),
                 vma -> vma.mapped()
                         && !vma.has(Flag.DROPPABLE)
-                        && !vma.has(Flag.GUARD)
                         && !memory.onDisk(vma)
                         && (!vma.has(Flag.UFFD_WP)
                                 || call.has(Arg.ENDS_WP)
@@ -78,11 +69,23 @@ final class Userfaultfd {
                         && (vma.fileBacked() || !call.is(Arg.MODE, "minor")));
     }
 
+    private static Memory register(Memory memory, Call call) {
+        String mode = Arg.MODE.text(call.get(Arg.MODE));
+        return memory.update(
+                call.range(),
+                page -> (mode.contains("wp")
+                                ? page
+                                : page.or(page.unregistered().values()))
+                        .with(Flag.UFFD_MISSING, mode.contains("missing"))
+                        .with(Flag.UFFD_WP, mode.contains("wp"))
+                        .with(Flag.UFFD_MINOR, mode.contains("minor")));
+    }
+
     /** An empty PTE in anonymous memory cannot be write-protected. */
     private static Page protect(Page page, boolean on) {
         Page changed = page.or(page.now()).map(value -> value.protect(on));
         boolean mayBeEmpty =
-                page.vma().anonymous() && Sets.any(page.values(), value -> Content.ZERO.equals(value.own()));
+                page.vma().anonymous() && Sets.any(page.values(), value -> Content.ZERO.equals(value.anon()));
         return mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
@@ -111,7 +114,7 @@ final class Userfaultfd {
     /** A page that exists is never replaced. A private mapping has no page of its own while it sees the file. */
     private static void requireEmpty(Memory memory, Range at, int i) throws Violation {
         Page page = memory.page(at);
-        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.own() == null);
+        boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
             throw new Violation(
                     new Violation.Mismatch(Violation.Kind.WRONG_RESULT, i, 0, i + 1, List.of((long) i)),

@@ -5,11 +5,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One value that a page of a process may have.
  *
- * @param own the process's own copy, or null if it sees the file
+ * @param anon the anonymous page, or null if it sees the file
  * @param lazyFree reclaim may discard it ({@code MADV_FREE})
  * @param writeProtected by userfaultfd
  */
-record Value(@Nullable Content own, boolean lazyFree, boolean writeProtected) {
+record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     private static final Value ZERO = written(Content.ZERO);
     private static final Value FILE = new Value(null, false, false);
 
@@ -23,6 +23,6 @@ record Value(@Nullable Content own, boolean lazyFree, boolean writeProtected) {
     }
 
     Value protect(boolean on) {
-        return new Value(own, lazyFree, on);
+        return new Value(anon, lazyFree, on);
     }
 }

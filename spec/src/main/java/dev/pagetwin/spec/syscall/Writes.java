@@ -13,9 +13,9 @@ final class Writes {
     static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
 
     /** Through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
-    static final Rule MEM_WRITE = Rule.observing(Rule.every(vma -> vma.permits(Flag.WRITE)), Writes::write);
+    static final Rule MEM_WRITE = STORE.limitedTo(Rule.every(vma -> vma.permits(Flag.WRITE)));
 
-    static final Rule STG = Rule.observing(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)), Writes::write);
+    static final Rule STG = STORE.limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
     static final Rule PTRACE_POKE = Rule.observing(Writes::pokeable, Writes::write);

@@ -8,6 +8,8 @@ import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.linux.build.BuildCache;
@@ -93,14 +95,20 @@ public record Catalog(List<String> lines, JsonArray json) {
 
     /** The calls of programs, with the values of each argument. The first value is the default. */
     public static Catalog calls() {
-        return of(
-                List.of(CallType.values()),
-                type -> List.of(
-                        type.text() + (type.invisible() ? " (no visible effect)" : ""),
-                        type.args().stream()
-                                .map(arg -> arg.text() + "=" + values(arg))
-                                .collect(Collectors.joining(" "))),
-                Catalog::json);
+        return of(CallTable.rows(), Catalog::text, Catalog::json);
+    }
+
+    private static List<String> text(CallRow row) {
+        CallType type = row.type();
+        List<String> parts = new ArrayList<>();
+        parts.add(type.text() + (row.manPage().isEmpty() ? "" : ", see " + row.manPage()));
+        parts.add(row.meaning() + (type.invisible() ? " (no visible effect)" : ""));
+        // The arguments that all calls take are explained once, with the first.
+        type.args().stream()
+                .filter(arg -> !Arg.COMMON.contains(arg) || type == CallType.READ)
+                .forEach(arg -> parts.add(arg.text() + "=" + values(arg) + ": " + arg.meaning()
+                        + (Arg.COMMON.contains(arg) ? " (every call)" : "")));
+        return parts;
     }
 
     public static Catalog kernels(KernelCache cache) {
@@ -190,12 +198,19 @@ public record Catalog(List<String> lines, JsonArray json) {
         return json;
     }
 
-    private static JsonObject json(CallType type) {
+    private static JsonObject json(CallRow row) {
         JsonObject args = new JsonObject();
-        type.args().forEach(arg -> args.addProperty(arg.text(), values(arg)));
+        for (Arg arg : row.type().args()) {
+            JsonObject one = new JsonObject();
+            one.addProperty("values", values(arg));
+            one.addProperty("meaning", arg.meaning());
+            args.add(arg.text(), one);
+        }
         JsonObject json = new JsonObject();
-        json.addProperty("name", type.text());
-        json.addProperty("invisible", type.invisible());
+        json.addProperty("name", row.type().text());
+        json.addProperty("meaning", row.meaning());
+        json.addProperty("manPage", row.manPage());
+        json.addProperty("invisible", row.type().invisible());
         json.add("arguments", args);
         return json;
     }

@@ -248,7 +248,8 @@ class CommandsTest {
     void listsHaveEverything() {
         assertThat(list("bugs")).hasSize(SeededBugs.ALL.size());
         assertThat(list("calls")).hasSize(CallType.values().length);
-        assertThat(Ran.of("list", "calls").out()).contains("prot=rw|ro|none", "tag=0..15");
+        assertThat(Ran.of("list", "calls").out())
+                .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
         assertThat(list("invariants")).hasSize(Invariants.ALL.size() + Monitor.ALL.size());
         assertThat(list("presets")).hasSize(Presets.ALL.size());

@@ -6,6 +6,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ final class Codec {
             .serializeNulls()
             .disableHtmlEscaping()
             .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
+            .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
             .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
             .registerTypeAdapter(
                     BitSet.class,

@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.oracle.PageTables;
-import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -13,9 +12,7 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.EnumMap;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -26,17 +23,16 @@ public final class Probe {
     private static final int MAX_BOOTS = 4;
     private static final int MAX_HUGE_PAGE = 2 << 20;
 
-private Probe() {}
+    private Probe() {}
 
     /** Tries every feature. That enables zswap, which the kernel remembers until its next boot. */
     public static Capabilities features(Runner runner) {
         String release =
                 runner.guest().read("/proc/sys/kernel/osrelease").text().strip();
         boolean countsSlabs = runner.guest().read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
-        Capabilities found =
-                new Capabilities(release, runner.guest().pageSize(), new EnumMap<>(Feature.class), countsSlabs);
+        Capabilities found = new Capabilities(release, runner.guest().pageSize(), new TreeMap<>(), countsSlabs);
         Set<Guest> boots = new HashSet<>();
-        for (Feature feature : Feature.values()) {
+        for (Feature feature : CallTable.features()) {
             boots.add(runner.guest());
             boolean hopeless = boots.size() > MAX_BOOTS && feature.compareTo(Feature.MTE) > 0;
             String reason = hopeless ? Capabilities.NOT_PROBED : refusal(found, feature, runner);
@@ -56,12 +52,12 @@ private Probe() {}
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
             return "pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest";
         }
-        Program probe =
-                Program.parse(feature.probe().replace("CONT", "" + found.contOrder()).replace("PMD", "" + found.pmdOrder()));
+        Program probe = Program.parse(
+                feature.probe().replace("CONT", "" + found.contOrder()).replace("PMD", "" + found.pmdOrder()));
         Call setup = feature.probe().contains("swap=")
                 ? probe.setup()
                 : probe.setup().with(Arg.SWAP, found.anySwapDevice());
-        String before = counter(runner, feature.event());
+        String before = counter(runner, feature.counter());
         Trace trace = runner.run(new Program(setup, probe.calls())).trace();
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         for (int i = 0; i <= probe.calls().size(); i++) {
@@ -75,8 +71,8 @@ private Probe() {}
                 return name + " fails";
             }
         }
-        return !before.isEmpty() && before.equals(counter(runner, feature.event()))
-                ? feature.event() + Capabilities.NO_EFFECT
+        return !before.isEmpty() && before.equals(counter(runner, feature.counter()))
+                ? feature.counter() + Capabilities.NO_EFFECT
                 : null;
     }
 
@@ -91,5 +87,4 @@ private Probe() {}
                         .filter(line -> line.startsWith(event + " "))
                         .collect(Collectors.joining());
     }
-
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -9,9 +11,7 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
 import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -24,27 +24,10 @@ import java.util.stream.Stream;
  * further trip to swap. Independent random calls seldom line up like that.
  */
 final class Chain {
-    /** On all pages, these would undo the chain. */
-    private static final Set<CallType> DESTRUCTIVE = EnumSet.of(
-            CallType.MMAP,
-            CallType.MUNMAP,
-            CallType.DONTNEED,
-            CallType.DONTNEED_LOCKED,
-            CallType.REMOVE,
-            CallType.PUNCH,
-            CallType.UFFD_COPY,
-            CallType.UFFD_ZERO,
-            CallType.GUARD_INSTALL);
-
-    /** Each reaches a page by a path of its own, which has work to do only if it comes first. */
-    private static final List<CallType> OTHER_ACCESSES = List.of(
-            CallType.VM_READ,
-            CallType.VM_WRITE,
-            CallType.MEM_READ,
-            CallType.MEM_WRITE,
-            CallType.FILE_READ,
-            CallType.FILE_SPLICE,
-            CallType.LDG);
+    private static final List<CallType> OTHER_ACCESSES = CallTable.rows().stream()
+            .filter(row -> row.has(CallRow.Flag.OWN_PATH))
+            .map(CallRow::type)
+            .toList();
 
     private static final int STALE = 99;
 
@@ -163,11 +146,11 @@ final class Chain {
 
     /** While a VMA is split, faults get small folios or map large ones with PTEs. They stay so after it has merged. */
     private void fillWholeOrSplit() {
-        Range wedge = pages.page(pages.len() - 1);
-        boolean split = program.memory().setup().has(Arg.ORDER) && dice.oneIn(4) && add(CallType.DONTFORK, wedge);
+        Range lastPage = pages.page(pages.len() - 1);
+        boolean split = program.memory().setup().has(Arg.ORDER) && dice.oneIn(4) && add(CallType.DONTFORK, lastPage);
         fill();
         if (split) {
-            add(CallType.DOFORK, wedge);
+            add(CallType.DOFORK, lastPage);
         }
     }
 
@@ -317,10 +300,10 @@ final class Chain {
 
     private Range part(CallType type) {
         int cut = dice.below(pages.len());
-        if (DESTRUCTIVE.contains(type) && dice.oneIn(2)) {
+        if (CallTable.row(type).has(CallRow.Flag.DESTRUCTIVE) && dice.oneIn(2)) {
             return page();
         }
-        return switch (type == CallType.COLLAPSE || type == CallType.KSM ? -1 : dice.below(8)) {
+        return switch (CallTable.row(type).has(CallRow.Flag.WHOLE) ? -1 : dice.below(8)) {
             case 0 -> page();
             case 1 -> new Range(pages.mm(), pages.va(), cut + 1);
             case 2 -> new Range(pages.mm(), pages.va() + cut, pages.len() - cut);

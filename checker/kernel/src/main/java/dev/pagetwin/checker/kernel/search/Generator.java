@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.calls.Weights;
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -15,6 +16,7 @@ import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -34,7 +36,7 @@ final class Generator {
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
     private final int[] weights;
-    private final int[] rivals;
+    private final int[] raceWeights;
     private final int[] backings;
     private final int taggedInFour;
     private final boolean fewValues;
@@ -70,9 +72,10 @@ final class Generator {
         this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
-        this.weights = Weights.draw(dice, setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses);
-        this.rivals = Weights.rivals(setup, kernel.pmdOrder(), files > 0);
-        weights[CallType.DETOUR.ordinal()] = wide ? 40 : 0;
+        Set<CallRow.Condition> conditions =
+                Weights.conditions(setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses, wide);
+        this.weights = Weights.draw(dice, conditions);
+        this.raceWeights = Weights.inRaces(conditions);
     }
 
     /** The VMAs after the calls so far. */
@@ -142,7 +145,7 @@ final class Generator {
             return this;
         }
         for (int left = dice.of(1, 2, 3, 4); left > 0 && memory.alive(mm); left--) {
-            CallType type = TYPES[dice.weighted(dice.oneIn(2) ? weights : rivals)];
+            CallType type = TYPES[dice.weighted(dice.oneIn(2) ? weights : raceWeights)];
             add(redraw(type, type.access() || !type.takes(Arg.LEN) || dice.oneIn(3) ? page : all));
         }
         return this;
@@ -194,8 +197,7 @@ final class Generator {
 
     private void append(Call call) {
         calls.add(call);
-        sharing =
-                call.type() == CallType.FORK || call.type() == CallType.KSM || sharing && call.type() != CallType.MMAP;
+        sharing = CallTable.row(call.type()).has(CallRow.Flag.SHARES) || sharing && call.type() != CallType.MMAP;
         if (call.type().takes(Arg.VA)) {
             focus = call.type().takes(Arg.TO) && !dice.oneIn(4) ? call.destination() : call.range();
             touched.set(focus.va(), Math.min(focus.end(), focus.va() + maxAccess));
@@ -353,7 +355,7 @@ final class Generator {
         boolean near = dice.below(8) < (singleAccesses ? 7 : 5);
         int va = near ? focus.va() + (len < focus.len() ? dice.below(Math.min(focus.len(), maxAccess)) : 0) : anyPage();
         Range range = new Range(mm, fit(va, len), len);
-        boolean undoes = type == CallType.MUNLOCK || type == CallType.UFFD_UNREGISTER || type == CallType.GUARD_REMOVE;
+        boolean undoes = CallTable.row(type).has(CallRow.Flag.UNDOES);
         boolean wholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoes ? 2 : 8);
         return redraw(type, wholeVma ? sameVma(on(type, range)) : range);
     }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -13,7 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -96,10 +97,8 @@ final class Schedules {
         return new Program(profile.program().setup(), calls).defined();
     }
 
-    /** The others read a counter, change a setting for the executor, or allocate in a driver. */
     static boolean mayFail(Call call) {
-        return !Set.of(CallType.VMLCK, CallType.MUNMAP_ALL, CallType.TUNE, CallType.NUMA_SCAN, CallType.FILE_UDMABUF)
-                .contains(call.type());
+        return !CallTable.row(call.type()).has(CallRow.Flag.NO_INJECTION);
     }
 
     private static int duration(Outcome profile, int index) {

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Settings;
+import dev.pagetwin.spec.syscall.Limits;
 import java.util.List;
 
 /** Draws the settings of programs. */
@@ -68,7 +68,7 @@ final class Setups {
     /** Mostly the same setup. Code that an unchecked program found is worth more in a checked one. */
     Call vary(Call setup) {
         Call changed = changed(setup);
-        return Settings.consistent(changed) ? changed : setup;
+        return Limits.consistent(changed) ? changed : setup;
     }
 
     private Call changed(Call setup) {
@@ -117,6 +117,6 @@ final class Setups {
 
     private Call offer(Call setup, Arg arg, int value) {
         Call changed = setup.with(arg, value);
-        return Settings.consistent(changed) && kernel.lacks(changed, changed) == null ? changed : setup;
+        return Limits.consistent(changed) && kernel.lacks(changed, changed) == null ? changed : setup;
     }
 }

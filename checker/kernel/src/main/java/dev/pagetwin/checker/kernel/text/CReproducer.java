@@ -249,6 +249,11 @@ public final class CReproducer {
                 static struct call program[] = {
                 %s};
 
+                /* If one of these fails, the run says nothing. */
+                static const u8 must_succeed[CALL_TYPES] = {
+                \t[CALL_SETUP] = 1,
+                %s};
+
                 static const struct check checks[] = {
                 \t/* call, field, first and last page, first and last granule, rule, values */
                 %s\t{}
@@ -275,6 +280,13 @@ public final class CReproducer {
                         .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
                         .collect(Collectors.joining()),
                 rows(test.program()),
+                test.program().calls().stream()
+                        .map(Call::type)
+                        .filter(type ->
+                                !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
+                        .distinct()
+                        .map(type -> "\t[CALL_" + type + "] = 1,\n")
+                        .collect(Collectors.joining()),
                 test.checks().stream().map(Check::row).collect(Collectors.joining()),
                 test.gauges(),
                 rows(Replayer.scribble(test.program().setup(), test.program().uses(Arg.MTE))),

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.text;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -23,9 +25,6 @@ import java.util.stream.IntStream;
  * checked alone: that is weaker than the oracle, and never stricter.
  */
 final class Expectations {
-    private static final Set<CallType> READ_DATA = Set.of(CallType.READ, CallType.LOAD, CallType.VM_READ);
-    private static final Set<CallType> READ_TAGS = Set.of(CallType.READ, CallType.LDG, CallType.PTRACE_PEEK);
-
     /** Consecutive pages or granules with the same value. */
     private record Span<T>(int first, int last, T value) {}
 
@@ -47,10 +46,10 @@ final class Expectations {
                         index, Check.Seen.FAULT, pages.first(), pages.last(), granule, granule, rule, List.of((long)
                                 Observation.Fault.NONE.ordinal())));
             }
-            if (READ_DATA.contains(call.type())) {
+            if (CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)) {
                 checks.addAll(reads(memory, index, call, Content.Field.DATA));
             }
-            if (READ_TAGS.contains(call.type())) {
+            if (CallTable.row(call.type()).has(CallRow.Flag.READS_TAGS)) {
                 checks.addAll(reads(memory, index, call, Content.Field.TAG));
             }
             // A read would rule out the contents that it did not return, and those are not known yet.
@@ -60,7 +59,8 @@ final class Expectations {
     }
 
     private static boolean isRead(Call call) {
-        return READ_DATA.contains(call.type()) || READ_TAGS.contains(call.type());
+        return CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)
+                || CallTable.row(call.type()).has(CallRow.Flag.READS_TAGS);
     }
 
     private static Observation.Fault fault(Memory memory, Call call, int page) {

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -55,7 +56,8 @@ public final class Shrinker {
     }
 
     /** The same, but with much less work for as long as the failure looks like a known one. */
-    public static Finding shrink(Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> known) {
+    public static Finding shrink(
+            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> known) {
         Shrinker shrinker = new Shrinker(runner, kernel, stop, start, known);
         shrinker.cutAfterFailure();
         if (!shrinker.calibrate()) {
@@ -267,15 +269,7 @@ public final class Shrinker {
         calls.add(call.with(Arg.LEN, call.len() - half));
         calls.add(call.with(Arg.LEN, call.len() - half).with(Arg.VA, call.va() + half));
         calls.add(call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE))));
-        calls.add(
-                switch (call.type()) {
-                    case FILE_SPLICE, FILE_UDMABUF -> call.as(CallType.FILE_READ);
-                    case VM_READ, MEM_READ, PTRACE_PEEK -> call.as(CallType.READ);
-                    case VM_WRITE, MEM_WRITE, DMA, POPULATE_WRITE -> call.as(CallType.STORE);
-                    case PTRACE_POKE -> call.as(CallType.STG);
-                    case DONTNEED_LOCKED -> call.as(CallType.DONTNEED);
-                    default -> call;
-                });
+        calls.add(call.as(CallTable.row(call.type()).simpler()));
         return calls;
     }
 

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -21,8 +21,6 @@ import java.util.TreeSet;
  */
 public record Signature(String title, SortedSet<String> traits) {
     private static final String WITH = " with ";
-    private static final Set<CallType> ORDINARY = EnumSet.of(
-            CallType.SETUP, CallType.MMAP, CallType.READ, CallType.LOAD, CallType.LDG, CallType.STORE, CallType.STG);
 
     public static Signature of(Failure failure, Program program) {
         return new Signature(
@@ -43,14 +41,9 @@ public record Signature(String title, SortedSet<String> traits) {
 
     public static List<String> traits(Call call) {
         List<String> traits = new ArrayList<>();
-        if (!ORDINARY.contains(call.type())) {
-            traits.add(
-                    switch (call.type()) {
-                        case PAGEOUT -> CallType.RECLAIM.text();
-                        case FORK_IDLE -> CallType.FORK.text();
-                        case REMOVE, TRUNCATE -> CallType.PUNCH.text();
-                        default -> call.type().text();
-                    });
+        CallRow row = CallTable.row(call.type());
+        if (!row.has(CallRow.Flag.ORDINARY)) {
+            traits.add(row.trait());
         }
         for (Arg arg : call.type().args()) {
             if (call.has(arg)) {

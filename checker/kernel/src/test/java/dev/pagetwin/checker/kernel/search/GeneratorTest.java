@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.triage.Slice;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The programs are only inspected, never run. */
 class GeneratorTest {
@@ -83,7 +83,7 @@ class GeneratorTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Feature.class)
+    @MethodSource("dev.pagetwin.checker.kernel.calls.CallTable#features")
     void aMissingFeatureIsNotUsed(Feature feature) {
         Capabilities kernel = KERNEL.without(feature, "turned off");
         assertThat(programs(kernel, 5, 16).map(kernel::lacks)).containsOnlyNulls();

@@ -55,7 +55,7 @@ class PatchVerdictTest {
 
     @Test
     void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
-        Capabilities less = KERNEL.without(Feature.ZSWAP_STORE, "zswpout" + Capabilities.NO_EFFECT);
+        Capabilities less = KERNEL.without(Feature.named("storing in zswap"), "zswpout" + Capabilities.NO_EFFECT);
         assertThat(exitCode(PatchVerdict.lostFeatures(KERNEL, less).get(0))).isEqualTo(3);
     }
 

@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.kernel.calls;
+
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * One row of {@code calls.txt}.
+ *
+ * @param type gives the arguments, the rule and the limits in races
+ * @param manPage such as {@code madvise(2)}; empty if there is none
+ * @param weight how often the call is drawn; slow calls are rare
+ * @param raceWeight how often it is drawn to contend with an interrupted call for a page or page table
+ * @param family calls that work on the same state, of which a program stresses one; may be empty
+ * @param trait its name in the signature of a failure, which calls with the same effect share
+ * @param simpler the call that the shrinker tries in its place, or the call itself
+ */
+public record CallRow(
+        CallType type,
+        String manPage,
+        Weight weight,
+        Weight raceWeight,
+        Set<Flag> flags,
+        String family,
+        String trait,
+        CallType simpler,
+        String meaning) {
+    /** How search, shrinker and reproducer treat a call. */
+    public enum Flag {
+        /** Swarm testing never leaves it out. */
+        ALWAYS,
+        /** Only one program in eight may draw it. */
+        RARE,
+        /** It is no trait of a failure. */
+        ORDINARY,
+        /** It discards the state of its pages, so a chain often applies it to one page only. */
+        DESTRUCTIVE,
+        /** It has an effect only on all pages of a chain. */
+        WHOLE,
+        /** It undoes another call, so it often gets a whole VMA. */
+        UNDOES,
+        /** Its pages may be shared afterwards. */
+        SHARES,
+        /** It reaches a page by a path of its own, which has work to do only if it comes first. */
+        OWN_PATH,
+        /** It reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
+        NO_INJECTION,
+        READS_DATA,
+        READS_TAGS
+    }
+
+    /** A property of a program, on which a weight can depend. */
+    public enum Condition {
+        UNCHECKED,
+        HUGETLB,
+        SEALED,
+        HANDLER,
+        POOL,
+        DISK,
+        LARGE_FOLIOS,
+        PMD,
+        /** It maps the file. */
+        FILES,
+        /** It stores few different values, so that KSM can merge. */
+        FEW_VALUES,
+        RACES,
+        WIDE
+    }
+
+    /** Written like {@code unchecked+files:6 pmd:2 1}: the first case whose conditions hold applies, or else 0. */
+    public record Weight(List<Map.Entry<List<Condition>, Integer>> cases) {
+        static Weight parse(String text) {
+            List<Map.Entry<List<Condition>, Integer>> cases = new ArrayList<>();
+            for (String word : words(text)) {
+                String[] parts = word.split("[+:]");
+                List<Condition> conditions = Stream.of(parts)
+                        .limit(parts.length - 1)
+                        .map(name -> Condition.valueOf(constant(name)))
+                        .toList();
+                cases.add(Map.entry(conditions, Integer.parseInt(parts[parts.length - 1])));
+            }
+            return new Weight(cases);
+        }
+
+        public int in(Set<Condition> program) {
+            return cases.stream()
+                    .filter(one -> program.containsAll(one.getKey()))
+                    .mapToInt(Map.Entry::getValue)
+                    .findFirst()
+                    .orElse(0);
+        }
+    }
+
+    /** Throws {@link IllegalArgumentException} for an unknown call, flag or condition. */
+    static CallRow parse(List<String> columns) {
+        if (columns.size() != 6) {
+            throw new IllegalArgumentException("found " + columns.size() + " columns, expected 6");
+        }
+        String name = columns.get(0);
+        Set<Flag> flags = EnumSet.noneOf(Flag.class);
+        Map<String, String> options = new HashMap<>();
+        for (String word : words(columns.get(4))) {
+            if (word.matches("(family|trait|simpler)=.+")) {
+                options.put(word.split("=")[0], word.split("=")[1]);
+            } else {
+                flags.add(Flag.valueOf(constant(word)));
+            }
+        }
+        return new CallRow(
+                CallType.named(name),
+                columns.get(1),
+                Weight.parse(columns.get(2)),
+                Weight.parse(columns.get(3)),
+                flags,
+                options.getOrDefault("family", ""),
+                options.getOrDefault("trait", name),
+                CallType.named(options.getOrDefault("simpler", name)),
+                columns.get(5));
+    }
+
+    public boolean has(Flag flag) {
+        return flags.contains(flag);
+    }
+
+    private static List<String> words(String text) {
+        return text.isEmpty() ? List.of() : List.of(text.split(" +"));
+    }
+
+    private static String constant(String word) {
+        return word.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+}

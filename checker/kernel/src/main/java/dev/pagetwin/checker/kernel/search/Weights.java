@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallRow.Condition;
+import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** Turns the weights of the call table into those of one program. Arrays are indexed by the ordinal of the type. */
+final class Weights {
+    static final int COMMON = 30;
+
+    private static final List<CallRow> ROWS = CallTable.rows();
+    private static final List<String> FAMILIES = List.of("uffd", "vma", "swap", "sharing", "file");
+
+    private Weights() {}
+
+    static Set<Condition> conditions(
+            Call setup, int pmdOrder, boolean files, boolean fewValues, boolean races, boolean wide) {
+        Set<Condition> conditions = EnumSet.allOf(Condition.class);
+        conditions.removeIf(condition -> !switch (condition) {
+            case UNCHECKED -> setup.has(Arg.UNCHECKED);
+            case HUGETLB -> setup.has(Arg.HUGETLB);
+            case SEALED -> setup.has(Arg.SEALED);
+            case HANDLER -> setup.has(Arg.HANDLER);
+            case POOL -> setup.has(Arg.POOL);
+            case DISK -> setup.has(Arg.FILE);
+            case LARGE_FOLIOS -> setup.has(Arg.ORDER);
+            case PMD -> setup.get(Arg.ORDER) == pmdOrder;
+            case FILES -> files;
+            case FEW_VALUES -> fewValues;
+            case RACES -> races;
+            case WIDE -> wide;
+        });
+        return conditions;
+    }
+
+    static int[] draw(Dice dice, Set<Condition> program) {
+        int keptInEight = dice.of(1, 2, 3, 5);
+        int[] weights = new int[ROWS.size()];
+        for (CallRow row : ROWS) {
+            int weight = row.has(CallRow.Flag.RARE) && !dice.oneIn(8)
+                    ? 0
+                    : row.weight().in(program);
+            boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.below(8) < keptInEight + (weight >= 16 ? 2 : 0);
+            weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
+        }
+        String family = dice.of(FAMILIES);
+        ROWS.stream()
+                .filter(row -> row.family().equals(family))
+                .forEach(row -> weights[row.type().ordinal()] *= 3);
+        // Calls that are of little use alone bring their partners.
+        follow(weights, CallType.FORK, CallType.EXIT, 4);
+        follow(weights, CallType.FORK, CallType.RECLAIM, program.contains(Condition.HUGETLB) ? 100 : 3);
+        follow(weights, CallType.DMA, CallType.PIN, 3);
+        follow(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
+        return weights;
+    }
+
+    static int[] inRaces(Set<Condition> program) {
+        return ROWS.stream().mapToInt(row -> row.raceWeight().in(program)).toArray();
+    }
+
+    private static void follow(int[] weights, CallType leader, CallType follower, int divisor) {
+        weights[follower.ordinal()] = Math.max(weights[follower.ordinal()], weights[leader.ordinal()] / divisor);
+    }
+}

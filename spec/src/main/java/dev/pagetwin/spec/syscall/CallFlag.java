@@ -1,0 +1,33 @@
+package dev.pagetwin.spec.syscall;
+
+import java.util.List;
+
+/** What limits a call in races, under SIGKILL and in unchecked programs. */
+enum CallFlag {
+    // How Linux runs the call: see Step.
+    /** Its result tells which pages were empty. */
+    FILLS,
+    /** The kernel copies the granule with several instructions, so another access can tear it. */
+    TEARS,
+    /** A pipe or dma-buf holds the page itself, so it shows what is written after the page has left the file. */
+    HOLDS_PAGE,
+
+    // What the executor can run: see Limits.
+    /** Even an unchecked program makes it only where it is defined. */
+    ALWAYS_CHECKED,
+    /** No other process can notice how far it got. That also holds for every invisible call. */
+    KILLABLE,
+    /** Killed, it would leave a helper process or a setting behind, or lose its result. */
+    UNKILLABLE,
+    NO_RACE,
+    /** It changes a global setting, so it cannot race with itself. */
+    NOT_REENTRANT,
+    USES_RING,
+    USES_PIPE,
+    USES_KSMD,
+    GROWS_FILE,
+    NEEDS_FILE_SIZE;
+
+    /** Two calls that have one of these in common cannot race. */
+    static final List<CallFlag> EXCLUSIVE = List.of(USES_RING, USES_PIPE, USES_KSMD, GROWS_FILE, NEEDS_FILE_SIZE);
+}
