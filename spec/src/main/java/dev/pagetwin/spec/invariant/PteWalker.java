@@ -16,42 +16,9 @@ import dev.pagetwin.spec.state.Va;
 final class PteWalker {
     private PteWalker() {}
 
-    /** Visitor for present PTEs. */
-    interface PresentVisitor {
-        void visit(MmId mm, Va va, Pte.Present entry, Content stored);
-    }
-
-    /** Visitor for zero page PTEs. */
-    interface ZeroVisitor {
-        void visit(MmId mm, Va va, Pte.Zero entry, Content stored);
-    }
-
-    /** Visitor for swap entries. */
-    interface SwapVisitor {
-        void visit(MmId mm, Va va, Pte.Swap entry, Content stored);
-    }
-
-    static void present(Machine m, PresentVisitor visitor) {
-        m.mms()
-                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
-                    if (pte instanceof Pte.Present entry) {
-                        visitor.visit(id, va, entry, m.stored(id, va));
-                    }
-                }));
-    }
-
-    static void zero(Machine m, ZeroVisitor visitor) {
-        m.mms()
-                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
-                    if (pte instanceof Pte.Zero entry) {
-                        visitor.visit(id, va, entry, m.stored(id, va));
-                    }
-                }));
-    }
-
-    /** Visitor for migration entries. */
-    interface MigrationVisitor {
-        void visit(MmId mm, Va va, Pte.Migration entry, Content stored);
+    /** Visitor for the PTEs of one kind. */
+    interface Visitor<P extends Pte> {
+        void visit(MmId mm, Va va, P entry, Content stored);
     }
 
     /** Visitor for the content behind a non-present PTE or a shmem offset. */
@@ -59,20 +26,27 @@ final class PteWalker {
         void visit(Object owner, Id at, Page restored, Content stored);
     }
 
-    static void swapped(Machine m, SwapVisitor visitor) {
-        m.mms()
-                .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
-                    if (pte instanceof Pte.Swap entry) {
-                        visitor.visit(id, va, entry, m.stored(id, va));
-                    }
-                }));
+    static void present(Machine m, Visitor<Pte.Present> visitor) {
+        each(m, Pte.Present.class, visitor);
     }
 
-    static void migrating(Machine m, MigrationVisitor visitor) {
+    static void zero(Machine m, Visitor<Pte.Zero> visitor) {
+        each(m, Pte.Zero.class, visitor);
+    }
+
+    static void swapped(Machine m, Visitor<Pte.Swap> visitor) {
+        each(m, Pte.Swap.class, visitor);
+    }
+
+    static void migrating(Machine m, Visitor<Pte.Migration> visitor) {
+        each(m, Pte.Migration.class, visitor);
+    }
+
+    private static <P extends Pte> void each(Machine m, Class<P> kind, Visitor<P> visitor) {
         m.mms()
                 .forEach((id, mm) -> mm.ptes().forEach((va, pte) -> {
-                    if (pte instanceof Pte.Migration entry) {
-                        visitor.visit(id, va, entry, m.stored(id, va));
+                    if (kind.isInstance(pte)) {
+                        visitor.visit(id, va, kind.cast(pte), m.stored(id, va));
                     }
                 }));
     }

@@ -1,2 +1,2 @@
-/** One class per invariant; each is checked in every state. */
+/** The invariants, by subject. Each is checked in every state. */
 package dev.pagetwin.spec.invariant;
