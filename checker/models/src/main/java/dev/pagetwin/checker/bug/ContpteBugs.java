@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.contpte;
-import static dev.pagetwin.checker.bug.Rows.tables;
+import static dev.pagetwin.checker.bug.Row.contpte;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
+import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
@@ -18,184 +18,124 @@ final class ContpteBugs {
     private ContpteBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            contpte(
-                    "fold-ignores-pfn-alignment",
-                    "tiny-contpte-blocks",
-                    "ContpteBlockIsAligned",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+            contpte("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isLastFrame(long pte) {
                             return true;
                         }
-                    })),
-            contpte(
-                    "fold-ignores-folios",
-                    "tiny-large",
-                    "ContpteBlockIsOneFolio",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("fold-ignores-folios", "tiny-large", "ContpteBlockIsOneFolio")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isOneFolio(int mm, int va, long pte) {
                             return true;
                         }
-                    })),
-            contpte(
-                    "fold-ignores-siblings",
-                    "tiny-contpte-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("fold-ignores-siblings", "tiny-contpte-protect", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isUniform(int mm, int va, long pte) {
                             return true;
                         }
-                    })),
-            contpte(
-                    "fold-ignores-attribute",
-                    "tiny-contpte-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("fold-ignores-attribute", "tiny-contpte-protect", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean alike(long word, long expected) {
                             return super.alike(PteCodec.withAttrOf(word, expected), expected);
                         }
-                    })),
-            contpte(
-                    "fold-accepts-prot-none",
-                    "tiny-contpte-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("fold-accepts-prot-none", "tiny-contpte-protect", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean isFoldable(long pte) {
                             return PteCodec.isPresent(pte);
                         }
-                    })),
-            contpte(
-                    "convert-forgets-dirty",
-                    "tiny-contpte-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("convert-forgets-dirty", "tiny-contpte-protect", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean clearBlock(int mm, int first) {
                             super.clearBlock(mm, first);
                             return false;
                         }
-                    })),
-            contpte(
-                    "convert-forgets-flush",
-                    "tiny-contpte",
-                    "BreakBeforeMake",
-                    "synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("convert-forgets-flush", "tiny-contpte", "BreakBeforeMake")
+                    .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {}
-                    })),
-            contpte(
-                    "convert-forgets-device",
-                    "tiny-contpte",
-                    "BreakBeforeMake",
-                    "synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("convert-forgets-device", "tiny-contpte", "BreakBeforeMake")
+                    .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {
                             flushed(mm, first, block(), false);
                         }
-                    })),
-            contpte(
-                    "convert-zeroes-tags",
-                    "tiny-large",
-                    "NoLostTags",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("convert-zeroes-tags", "tiny-large", "NoLostTags")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void syncTags(int mm, int va, long pte) {
                             if (PteCodec.isTagged(pte)) {
                                 k.frames.zeroTags(PteCodec.pfn(pte));
                             }
                         }
-                    })),
-            contpte(
-                    "set-forgets-unfold",
-                    "tiny-contpte",
-                    "ContpteBlockIsWhole",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("set-forgets-unfold", "tiny-contpte", "ContpteBlockIsWhole")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void tryUnfold(int mm, int va) {}
-                    })),
-            contpte(
-                    "set-keeps-cont",
-                    "tiny-contpte",
-                    "ContpteBlockIsWhole",
-                    "synthetic, from the review of v2 of " + Subjects.CONTPTE,
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("set-keeps-cont", "tiny-contpte", "ContpteBlockIsWhole")
+                    .from("synthetic, from the review of v2 of " + Subjects.CONTPTE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long stripped(long pte) {
                             return pte;
                         }
-                    })),
-            contpte(
-                    "clear-full-keeps-cont",
-                    "tiny-contpte-four",
-                    "ContpteBlockIsWhole",
-                    "v1 and v2 of " + Subjects.CONTPTE,
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("clear-full-keeps-cont", "tiny-contpte-four", "ContpteBlockIsWhole")
+                    .from("v1 and v2 of " + Subjects.CONTPTE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToClear(int mm, int va, int count) {}
-                    })),
-            contpte(
-                    "partial-unfolds-first-only",
-                    "tiny-contpte-blocks",
-                    "ContpteBlockIsWhole",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("partial-unfolds-first-only", "tiny-contpte-blocks", "ContpteBlockIsWhole")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldLast(int mm, int va, int count) {}
-                    })),
-            contpte(
-                    "partial-by-length",
-                    "tiny-contpte-blocks",
-                    "ContpteBlockIsWhole",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldEnds(int mm, int va, int count) {
                             if (count < block()) {
                                 super.unfoldEnds(mm, va, count);
                             }
                         }
-                    })),
-            contpte(
-                    "wrprotect-loses-dirty",
-                    "tiny-contpte-fork",
-                    AGREEMENT,
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("wrprotect-loses-dirty", "tiny-contpte-fork", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long wrprotected(long word) {
                             return super.wrprotected(PteCodec.softwareOnly(word));
                         }
-                    })),
-            contpte(
-                    "wrprotect-keeps-cont",
-                    "tiny-contpte-fork",
-                    "ContpteBlockIsUniform",
-                    "synthetic",
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("wrprotect-keeps-cont", "tiny-contpte-fork", "ContpteBlockIsUniform")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
-                    })),
-            contpte(
-                    "flags-forget-flush",
-                    "tiny-contpte-four",
-                    "NoStaleTranslation",
-                    "v1 of " + Subjects.CONTPTE,
-                    tables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            contpte("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
+                    .from("v1 of " + Subjects.CONTPTE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushFlags(int mm, int va) {}
-                    })));
+                    }),
+            contpte("contpte-v2-exit-keeps-cont", "tiny-contpte-fork", "ContpteBlockIsWhole")
+                    .from("v1 and v2 of " + Subjects.CONTPTE)
+                    .in(ContpteDesign.V2));
 }

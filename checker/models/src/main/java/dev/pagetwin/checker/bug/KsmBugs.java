@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.replacing;
+import static dev.pagetwin.checker.bug.Row.bug;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -13,57 +12,38 @@ final class KsmBugs {
     private KsmBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "ksm-compares-data-only",
-                    "tiny-ksm",
-                    "ProgramReadsItsTags",
-                    "prevented by commit 4d1a8a2dc0f4",
-                    replacing(Ksm.class, k -> new Ksm(k) {
+            bug("ksm-compares-data-only", "tiny-ksm", "ProgramReadsItsTags")
+                    .from("prevented by commit 4d1a8a2dc0f4")
+                    .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean comparable(int pfn) {
                             return true;
                         }
-                    })),
-            bug(
-                    "ksm-zero-ignores-tags",
-                    "tiny-ksm",
-                    "ZeroPageReadsZero",
-                    "synthetic: a KSM variant of the bug fixed by commit 1ce6473d17e7",
-                    replacing(Ksm.class, k -> new Ksm(k) {
+                    }),
+            bug("ksm-zero-ignores-tags", "tiny-ksm", "ZeroPageReadsZero")
+                    .from("synthetic: a KSM variant of the bug fixed by commit 1ce6473d17e7")
+                    .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean likeZeroPage(int pfn) {
                             return k.frames.data(pfn) == 0;
                         }
-                    })),
-            bug(
-                    "ksm-merges-writable-page",
-                    "tiny-ksm",
-                    "WritablePageHasOneOwner",
-                    "synthetic",
-                    replacing(Ksm.class, k -> new Ksm(k) {
+                    }),
+            bug("ksm-merges-writable-page", "tiny-ksm", "WritablePageHasOneOwner")
+                    .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected boolean isKsm(int pfn) {
                             return true;
                         }
-                    })),
-            bug(
-                    "ksm-protect-ignores-references",
-                    "tiny-ksm",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Ksm.class, k -> new Ksm(k) {
-                        @Override
-                        protected boolean held(int pfn, boolean busy) {
-                            return false;
-                        }
-                    })),
-            bug(
-                    "ksm-forgets-reference",
-                    "tiny-ksm",
-                    "RefcountMatchesReferences",
-                    "synthetic",
-                    replacing(Ksm.class, k -> new Ksm(k) {
+                    }),
+            bug("ksm-protect-ignores-references", "tiny-ksm", AGREEMENT).in(Ksm.class, k -> new Ksm(k) {
+                @Override
+                protected boolean held(int pfn, boolean busy) {
+                    return false;
+                }
+            }),
+            bug("ksm-forgets-reference", "tiny-ksm", "RefcountMatchesReferences")
+                    .in(Ksm.class, k -> new Ksm(k) {
                         @Override
                         protected void getMerged(int pfn) {}
-                    })));
+                    }));
 }

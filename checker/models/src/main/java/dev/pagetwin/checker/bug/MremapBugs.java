@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.replacing;
+import static dev.pagetwin.checker.bug.Row.bug;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -15,99 +14,63 @@ final class MremapBugs {
     private MremapBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "mremap-skips-swap-entries",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected int nextToMove(int mm, int from, int last) {
-                            return k.mms.firstWithPage(mm, from, last);
-                        }
-                    })),
-            bug(
-                    "mremap-keeps-old-pte",
-                    "tiny-mremap",
-                    "MapcountMatchesMappings",
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
+            bug("mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected int nextToMove(int mm, int from, int last) {
+                    return k.mms.firstWithPage(mm, from, last);
+                }
+            }),
+            bug("mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
+                    .in(Mremap.class, k -> new Mremap(k) {
                         @Override
                         protected void moveOnePte(int mm, int from, int to) {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
-                    })),
-            bug(
-                    "mremap-overwrites-destination",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected int firstPopulatedToClear(int mm) {
-                            int first = super.firstPopulatedToClear(mm);
-                            int to = k.calls.to(mm);
-                            boolean destination = first >= to && first < to + k.calls.size(mm);
-                            return destination ? Ids.NO_VPN : first;
-                        }
-                    })),
-            bug(
-                    "mremap-forgets-tail",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected int firstPopulatedToClear(int mm) {
-                            int first = super.firstPopulatedToClear(mm);
-                            int to = k.calls.to(mm);
-                            boolean destination = first >= to && first < to + k.calls.size(mm);
-                            return destination ? first : Ids.NO_VPN;
-                        }
-                    })),
-            bug(
-                    "mremap-failure-keeps-both-vmas",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected void rollBack(int mm) {
-                            k.calls.end(mm);
-                        }
-                    })),
-            bug(
-                    "mremap-loses-dirty",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected void moveOnePte(int mm, int from, int to) {
-                            super.moveOnePte(mm, from, to);
-                            long pte = k.mms.pte(mm, to);
-                            if (PteCodec.isPresent(pte)) {
-                                boolean tagged = PteCodec.isTagged(pte);
-                                k.mms.setPte(
-                                        mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, false));
-                            }
-                        }
-                    })),
-            bug(
-                    "mremap-loses-tagged-attribute",
-                    "tiny-mremap",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mremap.class, k -> new Mremap(k) {
-                        @Override
-                        protected void moveOnePte(int mm, int from, int to) {
-                            super.moveOnePte(mm, from, to);
-                            long pte = k.mms.pte(mm, to);
-                            if (PteCodec.isPresent(pte)) {
-                                boolean dirty = PteCodec.isDirty(pte);
-                                k.mms.setPte(
-                                        mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), false, dirty));
-                            }
-                        }
-                    })));
+                    }),
+            bug("mremap-overwrites-destination", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected int firstPopulatedToClear(int mm) {
+                    int first = super.firstPopulatedToClear(mm);
+                    int to = k.calls.to(mm);
+                    boolean destination = first >= to && first < to + k.calls.size(mm);
+                    return destination ? Ids.NO_VPN : first;
+                }
+            }),
+            bug("mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected int firstPopulatedToClear(int mm) {
+                    int first = super.firstPopulatedToClear(mm);
+                    int to = k.calls.to(mm);
+                    boolean destination = first >= to && first < to + k.calls.size(mm);
+                    return destination ? first : Ids.NO_VPN;
+                }
+            }),
+            bug("mremap-failure-keeps-both-vmas", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected void rollBack(int mm) {
+                    k.calls.end(mm);
+                }
+            }),
+            bug("mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected void moveOnePte(int mm, int from, int to) {
+                    super.moveOnePte(mm, from, to);
+                    long pte = k.mms.pte(mm, to);
+                    if (PteCodec.isPresent(pte)) {
+                        boolean tagged = PteCodec.isTagged(pte);
+                        k.mms.setPte(mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), tagged, false));
+                    }
+                }
+            }),
+            bug("mremap-loses-tagged-attribute", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
+                @Override
+                protected void moveOnePte(int mm, int from, int to) {
+                    super.moveOnePte(mm, from, to);
+                    long pte = k.mms.pte(mm, to);
+                    if (PteCodec.isPresent(pte)) {
+                        boolean dirty = PteCodec.isDirty(pte);
+                        k.mms.setPte(mm, to, PteCodec.present(PteCodec.pfn(pte), PteCodec.prot(pte), false, dirty));
+                    }
+                }
+            }));
 }

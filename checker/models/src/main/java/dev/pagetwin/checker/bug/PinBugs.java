@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.replacing;
-import static dev.pagetwin.checker.bug.Rows.visible;
+import static dev.pagetwin.checker.bug.Row.bug;
+import static dev.pagetwin.checker.bug.Row.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -19,119 +18,72 @@ final class PinBugs {
     private PinBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "fork-shares-pinned-page",
-                    "tiny-pin",
-                    "PinnedPageIsExclusive",
-                    "synthetic",
-                    replacing(Fork.class, k -> new Fork(k) {
-                        @Override
-                        protected boolean needsCopy(int pfn) {
-                            return false;
-                        }
-                    })),
-            bug(
-                    "fork-keeps-exclusive",
-                    "tiny-fork",
-                    "ExclusivePageHasOneOwner",
-                    "synthetic",
-                    replacing(Fork.class, k -> new Fork(k) {
-                        @Override
-                        protected void clearExclusive(int pfn) {}
-                    })),
-            bug(
-                    "fork-keeps-exclusive-swap-entry",
-                    "tiny-fork",
-                    "ExclusivePageHasOneOwner",
-                    "synthetic",
-                    replacing(Fork.class, k -> new Fork(k) {
+            bug("fork-shares-pinned-page", "tiny-pin", "PinnedPageIsExclusive").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int pfn) {
+                    return false;
+                }
+            }),
+            bug("fork-keeps-exclusive", "tiny-fork", "ExclusivePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected void clearExclusive(int pfn) {}
+            }),
+            bug("fork-keeps-exclusive-swap-entry", "tiny-fork", "ExclusivePageHasOneOwner")
+                    .in(Fork.class, k -> new Fork(k) {
                         @Override
                         protected void setParent(int mm, int va, long shared) {}
-                    })),
-            visible(
-                    "fork-copy-forgets-tags",
-                    "tiny-unshare",
-                    "ProgramReadsItsTags",
-                    "synthetic",
-                    replacing(ForkCopy.class, k -> new ForkCopy(k) {
+                    }),
+            visible("fork-copy-forgets-tags", "tiny-unshare", "ProgramReadsItsTags")
+                    .in(ForkCopy.class, k -> new ForkCopy(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
-                    })),
-            bug(
-                    "unmap-ignores-pins",
-                    "tiny-pin",
-                    "PinnedPageStays",
-                    "synthetic",
-                    replacing(Reclaim.class, k -> new Reclaim(k) {
-                        @Override
-                        protected boolean tryShare(int pfn) {
-                            k.frames.setAnonExclusive(pfn, false);
-                            return true;
-                        }
-                    })),
-            bug(
-                    "failed-unmap-leaks-swap-count",
-                    "tiny-pin",
-                    "SwapCountMatchesEntries",
-                    "synthetic",
-                    replacing(Reclaim.class, k -> new Reclaim(k) {
+                    }),
+            bug("unmap-ignores-pins", "tiny-pin", "PinnedPageStays").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean tryShare(int pfn) {
+                    k.frames.setAnonExclusive(pfn, false);
+                    return true;
+                }
+            }),
+            bug("failed-unmap-leaks-swap-count", "tiny-pin", "SwapCountMatchesEntries")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void undoSwapDuplicateForPin(int slot) {}
-                    })),
-            bug(
-                    "swap-in-claims-shared-page",
-                    "tiny-fork",
-                    "ExclusivePageHasOneOwner",
-                    "synthetic",
-                    replacing(SwapIn.class, k -> new SwapIn(k) {
+                    }),
+            bug("swap-in-claims-shared-page", "tiny-fork", "ExclusivePageHasOneOwner")
+                    .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean exclusive(long entry, boolean bypass) {
                             return true;
                         }
-                    })),
-            bug(
-                    "remap-forgets-exclusive",
-                    "tiny-migrate",
-                    "WritableMeansExclusive",
-                    "synthetic",
-                    replacing(Migrate.class, k -> new Migrate(k) {
+                    }),
+            bug("remap-forgets-exclusive", "tiny-migrate", "WritableMeansExclusive")
+                    .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean exclusive(long entry) {
                             return false;
                         }
-                    })),
-            bug(
-                    "remap-claims-shared-page",
-                    "tiny-remap",
-                    "ExclusivePageHasOneOwner",
-                    "synthetic",
-                    replacing(Migrate.class, k -> new Migrate(k) {
+                    }),
+            bug("remap-claims-shared-page", "tiny-remap", "ExclusivePageHasOneOwner")
+                    .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected boolean exclusive(long entry) {
                             return true;
                         }
-                    })),
-            bug(
-                    "migrate-ignores-pins",
-                    "tiny-pin-migrate",
-                    "PinnedPageStays",
-                    "synthetic",
-                    replacing(Migrate.class, k -> new Migrate(k) {
-                        @Override
-                        protected boolean tryShare(int pfn) {
-                            k.frames.setAnonExclusive(pfn, false);
-                            return true;
-                        }
-                    })),
-            bug(
-                    "write-fault-counts-pins-as-owners",
-                    "tiny-unshare",
-                    AGREEMENT,
-                    "synthetic, based on the refcount-only reuse check before Linux 5.19",
-                    replacing(Cow.class, k -> new Cow(k) {
+                    }),
+            bug("migrate-ignores-pins", "tiny-pin-migrate", "PinnedPageStays").in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected boolean tryShare(int pfn) {
+                    k.frames.setAnonExclusive(pfn, false);
+                    return true;
+                }
+            }),
+            bug("write-fault-counts-pins-as-owners", "tiny-unshare", AGREEMENT)
+                    .from("synthetic, based on the refcount-only reuse check before Linux 5.19")
+                    .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected boolean exclusive(int pfn) {
                             return super.exclusive(pfn) && k.frames.pincount(pfn) == 0;
                         }
-                    })));
+                    }));
 }

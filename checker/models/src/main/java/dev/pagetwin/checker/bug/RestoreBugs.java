@@ -1,9 +1,7 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.replacing;
-import static dev.pagetwin.checker.bug.Rows.visible;
+import static dev.pagetwin.checker.bug.Row.bug;
+import static dev.pagetwin.checker.bug.Row.visible;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
@@ -17,43 +15,31 @@ final class RestoreBugs {
     private RestoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "unuse-forgets-restore",
-                    "tiny-unuse",
-                    "ProgramReadsItsTags",
-                    "synthetic, from the review of " + Subjects.ADI_FIX,
-                    replacing(Unuse.class, k -> new Unuse(k) {
+            bug("unuse-forgets-restore", "tiny-unuse", "ProgramReadsItsTags")
+                    .from("synthetic, from the review of " + Subjects.ADI_FIX)
+                    .in(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {}
-                    })),
-            bug(
-                    "unuse-restore-skips-prot-none",
-                    "tiny-unuse-prot-none",
-                    "NoLostTags",
-                    "derived from unuse_pte; reproduces on Linux 6.1",
-                    replacing(Unuse.class, k -> new Unuse(k) {
+                    }),
+            bug("unuse-restore-skips-prot-none", "tiny-unuse-prot-none", "NoLostTags")
+                    .from("derived from unuse_pte; reproduces on Linux 6.1")
+                    .in(Unuse.class, k -> new Unuse(k) {
                         @Override
                         protected void restore(long pte, int slot, int pfn) {
                             if (PteCodec.exposesTags(pte)) {
                                 super.restore(pte, slot, pfn);
                             }
                         }
-                    })),
-            bug(
-                    "swap-in-forgets-restore",
-                    "tiny-swap",
-                    "ProgramReadsItsTags",
-                    "synthetic, based on " + Subjects.RESTORE_FIX,
-                    replacing(SwapIn.class, k -> new SwapIn(k) {
+                    }),
+            bug("swap-in-forgets-restore", "tiny-swap", "ProgramReadsItsTags")
+                    .from("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void restore(int slot, int pfn, boolean bypass) {}
-                    })),
-            bug(
-                    "swap-free-before-restore",
-                    "tiny-sync",
-                    "ProgramReadsItsTags",
-                    "introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX,
-                    replacing(SwapIn.class, k -> new SwapIn(k) {
+                    }),
+            bug("swap-free-before-restore", "tiny-sync", "ProgramReadsItsTags")
+                    .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass) {
                             swapFree(slot);
@@ -63,39 +49,28 @@ final class RestoreBugs {
                             restore(slot, pfn, bypass);
                             install(mm, va, slot, pfn);
                         }
-                    })),
-            bug(
-                    "restore-deferred-to-set-pte",
-                    "tiny-swap-in-free",
-                    "ProgramReadsItsTags",
-                    "introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX,
-                    hooks(WithEntry::new)),
-            bug(
-                    "bypass-forgets-restore",
-                    "tiny-sync",
-                    "ProgramReadsItsTags",
-                    "synthetic",
-                    replacing(SwapIn.class, k -> new SwapIn(k) {
-                        @Override
-                        protected void restore(int slot, int pfn, boolean bypass) {
-                            if (!bypass) {
-                                super.restore(slot, pfn, false);
-                            }
-                        }
-                    })),
-            bug("restore-erases-saved-tags", "tiny-sync", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
+                    }),
+            bug("restore-deferred-to-set-pte", "tiny-swap-in-free", "ProgramReadsItsTags")
+                    .from("introduced by commit c145e0b47c77, fixed by " + Subjects.RESTORE_FIX)
+                    .inHooks(WithEntry::new),
+            bug("bypass-forgets-restore", "tiny-sync", "ProgramReadsItsTags").in(SwapIn.class, k -> new SwapIn(k) {
+                @Override
+                protected void restore(int slot, int pfn, boolean bypass) {
+                    if (!bypass) {
+                        super.restore(slot, pfn, false);
+                    }
+                }
+            }),
+            bug("restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected void restore(int slot, int pfn, byte[] record) {
                     super.restore(slot, pfn, record);
                     erase(slot);
                 }
-            })),
-            bug(
-                    "restore-sets-flag-early",
-                    "tiny-sync",
-                    "FlagAfterTags",
-                    "the ordering bug described in commit e059853d14ca",
-                    hooks(() -> new MteSwapTags() {
+            }),
+            bug("restore-sets-flag-early", "tiny-sync", "FlagAfterTags")
+                    .from("the ordering bug described in commit e059853d14ca")
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] record) {
                             if (env().tryTagLock(pfn)) {
@@ -103,13 +78,10 @@ final class RestoreBugs {
                                 env().writeTags(pfn, record);
                             }
                         }
-                    })),
-            bug(
-                    "restore-leaves-tags-locked",
-                    "tiny-sync",
-                    "TagLockHasOneHolder",
-                    "derived from v3 to v7 of " + Subjects.COMPRESSION,
-                    hooks(() -> new MteSwapTags() {
+                    }),
+            bug("restore-leaves-tags-locked", "tiny-sync", "TagLockHasOneHolder")
+                    .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected void restore(int slot, int pfn, byte[] record) {
                             env().tryTagLock(pfn);
@@ -121,24 +93,17 @@ final class RestoreBugs {
                                 super.initTags(pfn);
                             }
                         }
-                    })),
-            bug(
-                    "swap-in-map-forgets-pte-same",
-                    "tiny-unuse",
-                    "SwapCountMatchesEntries",
-                    "synthetic",
-                    replacing(SwapIn.class, k -> new SwapIn(k) {
+                    }),
+            bug("swap-in-map-forgets-pte-same", "tiny-unuse", "SwapCountMatchesEntries")
+                    .in(SwapIn.class, k -> new SwapIn(k) {
                         @Override
                         protected boolean pteSame(int mm, int va, int slot) {
                             return true;
                         }
-                    })),
-            visible(
-                    "canary",
-                    "medium",
-                    "ProgramReadsItsTags",
-                    "synthetic: a rare failure that tests the path from search to report",
-                    hooks(Canary::new)));
+                    }),
+            visible("canary", "medium", "ProgramReadsItsTags")
+                    .from("synthetic: a rare failure that tests the path from search to report")
+                    .inHooks(Canary::new));
 
     /** Restores tags in {@code set_pte_at} when it replaces a swap entry. */
     private static final class WithEntry extends MteSwapTags {

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.replacing;
+import static dev.pagetwin.checker.bug.Row.bug;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -18,41 +16,32 @@ final class SaveBugs {
     private SaveBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "failed-save-reports-success",
-                    "tiny-sync",
-                    AGREEMENT,
-                    "derived from v3 to v7 of " + Subjects.COMPRESSION,
-                    hooks(() -> new MteSwapTags() {
+            bug("failed-save-reports-success", "tiny-sync", AGREEMENT)
+                    .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             return true;
                         }
-                    })),
-            bug("save-never-stores", "tiny-sync", "NoLostTags", "synthetic", hooks(() -> new MteSwapTags() {
+                    }),
+            bug("save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected boolean store(int slot, byte[] record) {
                     return true;
                 }
-            })),
-            bug(
-                    "failed-save-erases-neighbour",
-                    "tiny-pair",
-                    "NoLostTags",
-                    "synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP,
-                    hooks(() -> new MteSwapTags() {
+            }),
+            bug("failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
+                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             erase(slot - 1);
                             return false;
                         }
-                    })),
-            bug(
-                    "failed-save-leaks-tags",
-                    "tiny-pair",
-                    "NoLeakedTagStorage",
-                    "synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP,
-                    hooks(() -> new MteSwapTags() {
+                    }),
+            bug("failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
+                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
                             store(
@@ -60,90 +49,61 @@ final class SaveBugs {
                                     new byte[env().geometry().tagBytes()]);
                             return false;
                         }
-                    })),
-            bug(
-                    "save-keeps-old-tags",
-                    "tiny-sync",
-                    "NoLostTags",
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags() {
+                    }),
+            bug("save-keeps-old-tags", "tiny-sync", "NoLostTags")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] record) {
                             return record(slot) != null || super.store(slot, record);
                         }
-                    })),
-            bug(
-                    "save-fails-on-old-tags",
-                    "tiny-sync",
-                    AGREEMENT,
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags() {
+                    }),
+            bug("save-fails-on-old-tags", "tiny-sync", AGREEMENT)
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] record) {
                             boolean old = record(slot) != null;
                             return super.store(slot, record) && !old;
                         }
-                    })),
-            bug(
-                    "save-skips-zeroes",
-                    "tiny-sync",
-                    "NoLostTags",
-                    "synthetic",
-                    replacing(Reclaim.class, k -> new Reclaim(k) {
-                        @Override
-                        protected boolean prepareToSwap(int pfn, int slot) {
-                            return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
-                        }
-                    })),
-            bug(
-                    "failed-store-keeps-older-content",
-                    "tiny-sync",
-                    "NoLostData",
-                    "synthetic",
-                    replacing(Reclaim.class, k -> new Reclaim(k) {
-                        @Override
-                        protected void store(int slot, int data) {
-                            if (k.swap.data(slot) == 0) {
-                                super.store(slot, data);
-                            }
-                        }
-                    })),
-            bug(
-                    "flush-slot-forgets-invalidate",
-                    "tiny-swap",
-                    "NoLeakedTagStorage",
-                    "synthetic",
-                    replacing(FlushSlot.class, k -> new FlushSlot(k) {
+                    }),
+            bug("save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean prepareToSwap(int pfn, int slot) {
+                    return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
+                }
+            }),
+            bug("failed-store-keeps-older-content", "tiny-sync", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected void store(int slot, int data) {
+                    if (k.swap.data(slot) == 0) {
+                        super.store(slot, data);
+                    }
+                }
+            }),
+            bug("flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
+                    .in(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
                         protected void free(int slot) {
                             k.swap.setFree(slot);
                         }
-                    })),
-            bug(
-                    "swap-range-free-forgets-invalidate",
-                    "tiny-sync",
-                    "NoLeakedTagStorage",
-                    "synthetic",
-                    replacing(Release.class, k -> new Release(k) {
+                    }),
+            bug("swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
+                    .in(Release.class, k -> new Release(k) {
                         @Override
                         protected void invalidate(int slot) {}
-                    })),
-            bug(
-                    "swapoff-forgets-invalidate",
-                    "small-mix",
-                    "NoLeakedTagStorage",
-                    "synthetic",
-                    replacing(Swapoff.class, k -> new Swapoff(k) {
-                        @Override
-                        protected void drain() {
-                            for (int slot = 0; slot < k.geometry.slots(); slot++) {
-                                if (k.swap.inSlotCache(slot)) {
-                                    k.swap.setFree(slot);
-                                }
-                            }
+                    }),
+            bug("swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage").in(Swapoff.class, k -> new Swapoff(k) {
+                @Override
+                protected void drain() {
+                    for (int slot = 0; slot < k.geometry.slots(); slot++) {
+                        if (k.swap.inSlotCache(slot)) {
+                            k.swap.setFree(slot);
                         }
+                    }
+                }
 
-                        @Override
-                        protected void invalidateArea(int device) {}
-                    })));
+                @Override
+                protected void invalidateArea(int device) {}
+            }));
 }

@@ -19,25 +19,18 @@ public final class SeededBugs {
                     MigrateBugs.ALL,
                     PinBugs.ALL,
                     LargeBugs.ALL,
-                    LargeSwapInBugs.ALL,
                     HugeBugs.ALL,
                     ShmemBugs.ALL,
                     ZeroPageBugs.ALL,
-                    LazyFreeBugs.ALL,
+                    MadviseBugs.ALL,
                     KsmBugs.ALL,
-                    PtraceBugs.ALL,
-                    SoftOfflineBugs.ALL,
                     SwapDeviceBugs.ALL,
-                    MlockBugs.ALL,
-                    WillneedBugs.ALL,
                     ContpteBugs.ALL,
                     ContpteAgeBugs.ALL,
-                    ContpteV2Bugs.ALL,
                     BlockBugs.ALL,
                     StorageBugs.ALL,
                     ParkedTagsBugs.ALL,
-                    AdiBugs.ALL,
-                    Mte2020Bugs.ALL)
+                    SeriesBugs.ALL)
             .flatMap(List::stream)
             .sorted(Comparator.comparing(SeededBug::id))
             .toList();

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.hooks;
-import static dev.pagetwin.checker.bug.Rows.replacing;
+import static dev.pagetwin.checker.bug.Row.bug;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -23,21 +21,15 @@ final class ShmemBugs {
     private ShmemBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "shmem-forgets-restore",
-                    "tiny-shmem-two",
-                    "NoLostTags",
-                    "prevented by commit 8a84802e2a2b",
-                    replacing(Shmem.class, k -> new Shmem(k) {
+            bug("shmem-forgets-restore", "tiny-shmem-two", "NoLostTags")
+                    .from("prevented by commit 8a84802e2a2b")
+                    .in(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void restore(int off, int slot, int pfn) {}
-                    })),
-            bug(
-                    "shmem-restores-after-free",
-                    "tiny-shmem-two",
-                    "NoLostTags",
-                    "synthetic, based on " + Subjects.RESTORE_FIX,
-                    replacing(Shmem.class, k -> new Shmem(k) {
+                    }),
+            bug("shmem-restores-after-free", "tiny-shmem-two", "NoLostTags")
+                    .from("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .in(Shmem.class, k -> new Shmem(k) {
                         @Override
                         protected void moveIn(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
@@ -45,107 +37,63 @@ final class ShmemBugs {
                             k.release.freeSwap(pfn);
                             restore(off, slot, pfn);
                         }
-                    })),
-            bug(
-                    "shmem-unuse-forgets-restore",
-                    "tiny-shmem",
-                    "NoLostTags",
-                    "synthetic",
-                    replacing(Shmem.class, k -> new Shmem(k) {
-                        @Override
-                        protected void unuseEntry(int off, int slot, int pfn) {
-                            addToPageCache(off, pfn);
-                            swapFree(slot);
-                            k.release.freeSwap(pfn);
-                        }
-                    })),
-            bug(
-                    "shmem-swap-in-ignores-punch",
-                    "tiny-shmem",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Shmem.class, k -> new Shmem(k) {
-                        @Override
-                        protected boolean unchanged(int off, int slot, int pfn) {
-                            return k.frames.slot(pfn) == slot;
-                        }
-                    })),
-            bug(
-                    "punch-forgets-slot",
-                    "tiny-shmem",
-                    "SlotInUseIsReferenced",
-                    "synthetic",
-                    replacing(Punch.class, k -> new Punch(k) {
-                        @Override
-                        protected void freeSwap(int off, int slot) {}
-                    })),
-            bug(
-                    "punch-forgets-mappings",
-                    "tiny-shmem",
-                    "SharedPteMapsFilePage",
-                    "synthetic",
-                    replacing(Punch.class, k -> new Punch(k) {
-                        @Override
-                        protected void unmapMapping(int pfn) {}
-                    })),
-            bug(
-                    "wipeonfork-accepts-shared-vma",
-                    "tiny-shmem-madvise-fork",
-                    "WipeOnForkVmaIsPrivate",
-                    "synthetic",
-                    replacing(MadviseFork.class, k -> new MadviseFork(k) {
+                    }),
+            bug("shmem-unuse-forgets-restore", "tiny-shmem", "NoLostTags").in(Shmem.class, k -> new Shmem(k) {
+                @Override
+                protected void unuseEntry(int off, int slot, int pfn) {
+                    addToPageCache(off, pfn);
+                    swapFree(slot);
+                    k.release.freeSwap(pfn);
+                }
+            }),
+            bug("shmem-swap-in-ignores-punch", "tiny-shmem", AGREEMENT).in(Shmem.class, k -> new Shmem(k) {
+                @Override
+                protected boolean unchanged(int off, int slot, int pfn) {
+                    return k.frames.slot(pfn) == slot;
+                }
+            }),
+            bug("punch-forgets-slot", "tiny-shmem", "SlotInUseIsReferenced").in(Punch.class, k -> new Punch(k) {
+                @Override
+                protected void freeSwap(int off, int slot) {}
+            }),
+            bug("punch-forgets-mappings", "tiny-shmem", "SharedPteMapsFilePage").in(Punch.class, k -> new Punch(k) {
+                @Override
+                protected void unmapMapping(int pfn) {}
+            }),
+            bug("wipeonfork-accepts-shared-vma", "tiny-shmem-madvise-fork", "WipeOnForkVmaIsPrivate")
+                    .in(MadviseFork.class, k -> new MadviseFork(k) {
                         @Override
                         protected boolean canWipe(int mm, int va) {
                             return true;
                         }
-                    })),
-            bug(
-                    "writepage-keeps-reference",
-                    "tiny-shmem",
-                    "RefcountMatchesReferences",
-                    "synthetic",
-                    replacing(Pageout.class, k -> new Pageout(k) {
+                    }),
+            bug("writepage-keeps-reference", "tiny-shmem", "RefcountMatchesReferences")
+                    .in(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected void putPageCache(int pfn) {}
-                    })),
-            bug(
-                    "writepage-takes-used-slot",
-                    "tiny-shmem-mremap",
-                    "ShmemSlotHasOneUser",
-                    "synthetic",
-                    replacing(Pageout.class, k -> new Pageout(k) {
+                    }),
+            bug("writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
+                    .in(Pageout.class, k -> new Pageout(k) {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
                             Rejection no = super.canAllocSlot(slot);
                             return no == Rejection.SLOT_IN_USE ? null : no;
                         }
-                    })),
-            bug(
-                    "shmem-fork-copies-ptes",
-                    "tiny-shmem-two",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Fork.class, k -> new Fork(k) {
-                        @Override
-                        protected boolean needsCopy(int mm, int va) {
-                            return true;
-                        }
-                    })),
-            bug(
-                    "migrate-forgets-file",
-                    "tiny-shmem-migrate",
-                    "SharedPteMapsFilePage",
-                    "synthetic, based on \"fix shmem xarray update during migration\"",
-                    replacing(Migrate.class, k -> new Migrate(k) {
+                    }),
+            bug("shmem-fork-copies-ptes", "tiny-shmem-two", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int mm, int va) {
+                    return true;
+                }
+            }),
+            bug("migrate-forgets-file", "tiny-shmem-migrate", "SharedPteMapsFilePage")
+                    .from("synthetic, based on \"fix shmem xarray update during migration\"")
+                    .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveInFile(int to, int from) {}
-                    })),
-            bug(
-                    "shmem-untagged-mapper-hides-tags",
-                    "tiny-shmem-two",
-                    "ExposedTagsAreValid",
-                    "synthetic",
-                    hooks(() -> new MteSwapTags() {
+                    }),
+            bug("shmem-untagged-mapper-hides-tags", "tiny-shmem-two", "ExposedTagsAreValid")
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void setPte(int mm, int va, long newPte) {
                             super.setPte(mm, va, newPte);
@@ -153,5 +101,5 @@ final class ShmemBugs {
                                 env().clearTagFlags(PteCodec.pfn(newPte));
                             }
                         }
-                    })));
+                    }));
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.replacing;
-import static dev.pagetwin.checker.bug.Rows.storage;
+import static dev.pagetwin.checker.bug.Row.storage;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -28,35 +27,26 @@ final class StorageBugs {
     private StorageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            storage(
-                    "tagstorage-free-if-tagged",
-                    "tiny-storage",
-                    "TagBlockCountMatchesUsers",
-                    "RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+            storage("tagstorage-free-if-tagged", "tiny-storage", "TagBlockCountMatchesUsers")
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected boolean releases(@PfnNo int head, int pages) {
                             return frames.tagged(head);
                         }
-                    })),
-            storage(
-                    "tagstorage-failure-is-success",
-                    "tiny-storage",
-                    "TagBlockHoldsTagsOrData",
-                    "derived from RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    }),
+            storage("tagstorage-failure-is-success", "tiny-storage", "TagBlockHoldsTagsOrData")
+                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void tryReserve(@PfnNo int head) {
                             super.tryReserve(head);
                             setReserved(head, frames.pages(head));
                         }
-                    })),
-            storage(
-                    "tagstorage-signal-is-success",
-                    "tiny-storage-protect",
-                    AGREEMENT,
-                    "derived from RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-signal-is-success", "tiny-storage-protect", AGREEMENT)
+                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {
                             super.abort(pfn, why);
@@ -64,100 +54,68 @@ final class StorageBugs {
                                 k.frames.setReserved(pfn, true);
                             }
                         }
-                    })),
-            storage(
-                    "tagstorage-failed-claim-keeps-blocks",
-                    "tiny-storage-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-failed-claim-keeps-blocks", "tiny-storage-protect", AGREEMENT)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {}
-                    })),
-            storage(
-                    "tagstorage-retries-forever",
-                    "tiny-storage-protect",
-                    AGREEMENT,
-                    "review of RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
+                    .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean shouldRetry(int tries) {
                             return true;
                         }
-                    })),
-            storage(
-                    "tagstorage-moves-pinned-folio",
-                    "tiny-storage-pinned",
-                    AGREEMENT,
-                    "discussion of " + Subjects.TAG_STORAGE,
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
+                    .from("discussion of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean holds(@PfnNo int pfn) {
                             return false;
                         }
-                    })),
-            storage(
-                    "tagstorage-tags-storage",
-                    "tiny-storage-protect",
-                    AGREEMENT,
-                    "RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-tags-storage", "tiny-storage-protect", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasRoom(@PfnNo int pfn) {
                             return super.hasRoom(pfn) || k.storage.isStorage(pfn);
                         }
-                    })),
-            storage(
-                    "tagstorage-maps-unreserved",
-                    "tiny-storage-protect",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-maps-unreserved", "tiny-storage-protect", AGREEMENT)
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean hasRoom(@PfnNo int pfn) {
                             return true;
                         }
-                    })),
-            storage(
-                    "tagstorage-pte-not-prot-none",
-                    "tiny-storage-ptrace",
-                    "AccessibleTagsHaveStorage",
-                    "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    replacing(Mapping.class, k -> new Mapping(k) {
+                    }),
+            storage("tagstorage-pte-not-prot-none", "tiny-storage-ptrace", "AccessibleTagsHaveStorage")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             return pte;
                         }
-                    })),
-            storage(
-                    "tagstorage-prot-none-loses-attribute",
-                    "tiny-storage-ptrace",
-                    "PteWithoutStorageIsProtNone",
-                    "synthetic",
-                    replacing(Mapping.class, k -> new Mapping(k) {
+                    }),
+            storage("tagstorage-prot-none-loses-attribute", "tiny-storage-ptrace", "PteWithoutStorageIsProtNone")
+                    .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         protected long waiting(long pte) {
                             return PteCodec.waiting(PteCodec.present(
                                     PteCodec.pfn(pte), PteCodec.prot(pte), false, PteCodec.isDirty(pte)));
                         }
-                    })),
-            storage(
-                    "tagstorage-mprotect-clears-vm-mte",
-                    "medium-storage",
-                    "PteWithoutStorageIsProtNone",
-                    "synthetic",
-                    replacing(Mprotect.class, k -> new Mprotect(k) {
+                    }),
+            storage("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
+                    .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
                         protected byte changed(byte vma, Prot prot, boolean mte) {
                             return VmaFlags.changed(vma, prot, mte);
                         }
-                    })),
-            storage(
-                    "tagstorage-storage-counts-as-reserved",
-                    "tiny-storage",
-                    "StorageIsNotTagged",
-                    "synthetic",
-                    replacing(PageAlloc.class, k -> new PageAlloc(k) {
+                    }),
+            storage("tagstorage-storage-counts-as-reserved", "tiny-storage", "StorageIsNotTagged")
+                    .in(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
                             super.prepNewPage(pfn, zero, zeroTags);
@@ -165,108 +123,72 @@ final class StorageBugs {
                                 k.frames.setReserved(pfn, true);
                             }
                         }
-                    })),
-            storage(
-                    "tagstorage-two-claims",
-                    "tiny-storage-two",
-                    "TagReservationsAreSerialised",
-                    "synthetic",
-                    replacing(Storage.class, k -> new Storage(k) {
+                    }),
+            storage("tagstorage-two-claims", "tiny-storage-two", "TagReservationsAreSerialised")
+                    .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected boolean claimedByAnother() {
                             return false;
                         }
-                    })),
-            storage(
-                    "tagstorage-poke-unreserved",
-                    "tiny-storage-ptrace",
-                    AGREEMENT,
-                    "RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(Ptrace.class, k -> new Ptrace(k) {
+                    }),
+            storage("tagstorage-poke-unreserved", "tiny-storage-ptrace", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected boolean followsWrite(long pte) {
                             return PteCodec.isWaiting(pte) || super.followsWrite(pte);
                         }
-                    })),
-            storage(
-                    "tagstorage-peek-unreserved",
-                    "tiny-storage-ptrace",
-                    AGREEMENT,
-                    "RFC v2 of " + Subjects.TAG_STORAGE,
-                    replacing(Ptrace.class, k -> new Ptrace(k) {
+                    }),
+            storage("tagstorage-peek-unreserved", "tiny-storage-ptrace", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasRoom(long pte) {
                             return null;
                         }
-                    })),
-            storage(
-                    "tagstorage-takes-tagged",
-                    "tiny-storage",
-                    AGREEMENT,
-                    "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    replacing(PageAlloc.class, k -> new PageAlloc(k) {
+                    }),
+            storage("tagstorage-takes-tagged", "tiny-storage", AGREEMENT)
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
                         public boolean allowsTaggedAlloc(@PfnNo int frame) {
                             return true;
                         }
-                    })),
-            storage(
-                    "tagstorage-data-under-claim",
-                    "tiny-storage-two",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    }),
+            storage("tagstorage-data-under-claim", "tiny-storage-two", AGREEMENT)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
                             return isStorage(frame) && users(around(frame)) > 0;
                         }
-                    })),
-            storage(
-                    "tagstorage-claims-data",
-                    "tiny-storage",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    }),
+            storage("tagstorage-claims-data", "tiny-storage", AGREEMENT)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public boolean empty(@PfnNo int block) {
                             return true;
                         }
-                    })),
-            storage(
-                    "tagstorage-longterm-pin",
-                    "tiny-storage-pinned",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Pin.class, k -> new Pin(k) {
-                        @Override
-                        protected boolean refusesLongTerm(@PfnNo int pfn) {
-                            return false;
-                        }
-                    })),
-            storage(
-                    "tagstorage-dirty-data-lines",
-                    "tiny-storage",
-                    "CachesAreCleanAtChangeOfUse",
-                    "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    }),
+            storage("tagstorage-longterm-pin", "tiny-storage-pinned", AGREEMENT).in(Pin.class, k -> new Pin(k) {
+                @Override
+                protected boolean refusesLongTerm(@PfnNo int pfn) {
+                    return false;
+                }
+            }),
+            storage("tagstorage-dirty-data-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
-                    })),
-            storage(
-                    "tagstorage-dirty-tag-lines",
-                    "tiny-storage",
-                    "CachesAreCleanAtChangeOfUse",
-                    "synthetic: omits a safeguard of " + Subjects.TAG_STORAGE,
-                    replacing(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                    }),
+            storage("tagstorage-dirty-tag-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
-                    })),
-            storage(
-                    "tagstorage-prot-none-keeps-cont",
-                    "tiny-storage-contpte",
-                    "ContpteBlockIsWhole",
-                    "synthetic",
-                    replacing(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                    }),
+            storage("tagstorage-prot-none-keeps-cont", "tiny-storage-contpte", "ContpteBlockIsWhole")
+                    .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         public void set(int mm, @VpnNo int va, long pte) {
                             if (PteCodec.isWaiting(pte)) {
@@ -275,5 +197,5 @@ final class StorageBugs {
                                 super.set(mm, va, pte);
                             }
                         }
-                    })));
+                    }));
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.hooks;
+import static dev.pagetwin.checker.bug.Row.bug;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
@@ -17,38 +16,26 @@ final class StoreBugs {
     private StoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            bug(
-                    "compressed-drops-last-run",
-                    "medium",
-                    "NoLostTags",
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new ThreeAtMost(n))) {})),
-            bug(
-                    "compressed-loses-longest-run",
-                    "tiny-runs",
-                    "NoLostTags",
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags() {
+            bug("compressed-drops-last-run", "medium", "NoLostTags")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new ThreeAtMost(n))) {}),
+            bug("compressed-loses-longest-run", "tiny-runs", "NoLostTags")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] record) {
                             return super.store(slot, isOneRun(record) ? new byte[record.length] : record);
                         }
-                    })),
-            bug(
-                    "spilled-forgets-staging",
-                    "tiny-sync",
-                    "ProgramReadsItsTags",
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSpilled(0) {
+                    }),
+            bug("spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSpilled(0) {
                         @Override
                         protected void stage(int slot) {}
-                    })),
-            bug(
-                    "slab-keeps-freed-object",
-                    "tiny-sync",
-                    "NoLeakedTagStorage",
-                    "synthetic, from the review of " + Subjects.MTE_SWAP,
-                    hooks(() -> new MteSwapTags(Unforgetful::new) {})));
+                    }),
+            bug("slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags(Unforgetful::new) {}));
 
     private static boolean isOneRun(byte[] record) {
         byte[] alike = new byte[record.length];

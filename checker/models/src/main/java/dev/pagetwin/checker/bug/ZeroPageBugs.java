@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.bug;
 
-import static dev.pagetwin.checker.bug.Rows.bug;
-import static dev.pagetwin.checker.bug.Rows.replacing;
-import static dev.pagetwin.checker.bug.Rows.visible;
+import static dev.pagetwin.checker.bug.Row.bug;
+import static dev.pagetwin.checker.bug.Row.visible;
 import static dev.pagetwin.checker.catalogue.SeededBug.AGREEMENT;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -19,23 +18,16 @@ final class ZeroPageBugs {
     private ZeroPageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            visible(
-                    "zero-page-keeps-old-tags",
-                    "tiny-zero",
-                    AGREEMENT,
-                    "synthetic, based on commit adfb6609c680",
-                    replacing(Ldg.class, k -> new Ldg(k) {
+            visible("zero-page-keeps-old-tags", "tiny-zero", AGREEMENT)
+                    .from("synthetic, based on commit adfb6609c680")
+                    .in(Ldg.class, k -> new Ldg(k) {
                         @Override
                         protected int zeroPageTag(int granule) {
                             return 1;
                         }
-                    })),
-            visible(
-                    "zero-page-cow-keeps-tags",
-                    "tiny-zero",
-                    "ProgramReadsItsTags",
-                    "synthetic",
-                    replacing(ZeroPage.class, k -> new ZeroPage(k) {
+                    }),
+            visible("zero-page-cow-keeps-tags", "tiny-zero", "ProgramReadsItsTags")
+                    .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected void allocZeroed(int pfn, boolean mte) {
                             super.allocZeroed(pfn, false);
@@ -43,27 +35,19 @@ final class ZeroPageBugs {
                                 k.frames.setTagged(pfn);
                             }
                         }
-                    })),
-            bug(
-                    "mprotect-skips-zero-page",
-                    "tiny-zero",
-                    AGREEMENT,
-                    "synthetic",
-                    replacing(Mprotect.class, k -> new Mprotect(k) {
-                        @Override
-                        protected long changedZero(long pte, byte vma) {
-                            return pte;
-                        }
-                    })),
-            bug(
-                    "remap-maps-zero-page",
-                    "tiny-split-zero",
-                    "ZeroPageReadsZero",
-                    "fixed by commit 1ce6473d17e7",
-                    replacing(ZeroPage.class, k -> new ZeroPage(k) {
+                    }),
+            bug("mprotect-skips-zero-page", "tiny-zero", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
+                @Override
+                protected long changedZero(long pte, byte vma) {
+                    return pte;
+                }
+            }),
+            bug("remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
+                    .from("fixed by commit 1ce6473d17e7")
+                    .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
                         protected boolean isUnused(int pfn) {
                             return k.frames.data(pfn) == 0;
                         }
-                    })));
+                    }));
 }
