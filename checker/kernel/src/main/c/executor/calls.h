@@ -63,7 +63,7 @@ static long do_mmap(const struct call *call)
 
 static long do_munmap_all(void)
 {
-	long result = sys(munmap, BOUNDARY / 2, 2 * DETOUR_DISTANCE)
+	long result = sys(munmap, BOUNDARY / 2, 2 * FAR_DISTANCE)
 	                      ?: sys(munmap, shared->base, shared->setup.pages * shared->unit);
 	long huge = shared->setup.hugetlb ? read_number("/proc/self/status", "HugetlbPages:") : 0;
 
@@ -72,10 +72,10 @@ static long do_munmap_all(void)
 
 /* Does nothing unless the pages and their wide tail are one VMA. A move that also shrinks makes
  * every kernel insist on that. */
-static long do_detour(const struct call *call, u64 address)
+static long do_mremap_far(const struct call *call, u64 address)
 {
 	u64 size = address_of(shared->setup.pages) + WIDE_SIZE - address;
-	u64 far = address_of(call->off) + DETOUR_DISTANCE;
+	u64 far = address_of(call->off) + FAR_DISTANCE;
 	int flags = MREMAP_MAYMOVE | MREMAP_FIXED;
 	long result = sys(mremap, address, size + shared->unit, size, flags, far);
 
@@ -137,7 +137,7 @@ static long do_mremap(struct thread *self)
 	const struct call *call = &self->call;
 	u64 from = pointer_to(call->va);
 	u64 to = address_of(call->to);
-	u64 temporary = address_of(call->va) + DETOUR_DISTANCE;
+	u64 temporary = address_of(call->va) + FAR_DISTANCE;
 
 	if (call->to == call->va || __builtin_abs(call->to - call->va) >= call->len)
 		return move_range(self, from, to, call->len, call->grow);
@@ -276,7 +276,7 @@ static long do_numa_scan(void)
 	return result;
 }
 
-static long do_release(struct resources *own)
+static long close_pipe(struct resources *own)
 {
 	for (int i = 0; i < ARRAY_SIZE(own->pipe); i++) {
 		if (own->pipe[i])
@@ -286,11 +286,11 @@ static long do_release(struct resources *own)
 	return 0;
 }
 
-static long do_hold(struct resources *own, u64 address, u64 size)
+static long do_vmsplice(struct resources *own, u64 address, u64 size)
 {
 	struct iovec pages = { address, size };
 
-	do_release(own);
+	close_pipe(own);
 	return sys(pipe2, own->pipe) ?: status(sys(vmsplice, own->pipe[1], &pages, 1));
 }
 
@@ -519,8 +519,8 @@ static long make_call(struct thread *self)
 		return sys(munmap, pointer, size);
 	case CALL_MUNMAP_ALL:
 		return do_munmap_all();
-	case CALL_DETOUR:
-		return do_detour(call, address);
+	case CALL_MREMAP_FAR:
+		return do_mremap_far(call, address);
 	case CALL_REMAP_FILE_PAGES:
 		/* An offset in the file means nothing to the device. */
 		if (shared->device_was_mapped)
@@ -548,10 +548,10 @@ static long make_call(struct thread *self)
 		return do_dma(own, call);
 	case CALL_UNPIN:
 		return do_unpin(own);
-	case CALL_HOLD:
-		return do_hold(own, pointer, size);
-	case CALL_RELEASE:
-		return do_release(own);
+	case CALL_VMSPLICE:
+		return do_vmsplice(own, pointer, size);
+	case CALL_VMSPLICE_CLOSE:
+		return close_pipe(own);
 	case CALL_PUNCH:
 		return sys(fallocate, shared->file, FALLOC_PUNCH_HOLE | FALLOC_KEEP_SIZE, position,
 		           size - kept);

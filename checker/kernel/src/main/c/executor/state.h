@@ -14,9 +14,9 @@ enum {
 
 #define SHARED_ADDRESS 0x500000UL
 #define BOUNDARY (1UL << 32)
-/* What a wide mapping adds, and where mremap.detour takes it. */
+/* What a wide mapping adds, and where mremap.far takes it. */
 #define WIDE_SIZE (1UL << 32)
-#define DETOUR_DISTANCE (1UL << 34)
+#define FAR_DISTANCE (1UL << 34)
 
 struct thread {
 	u8 tracee_stack[1024];

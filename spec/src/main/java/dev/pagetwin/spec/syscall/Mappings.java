@@ -28,7 +28,7 @@ final class Mappings {
             .limitedTo(Rule::noInjection);
 
     /** Moves the rest of a wide VMA far away and back, which moves whole page tables ({@code move_normal_pud}). */
-    static final Rule DETOUR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
+    static final Rule MREMAP_FAR = Rule.changing(Rule.ALWAYS, Rule.NO_EFFECT)
             .limitedTo(Rule::noInjection)
             .limitedTo((memory, call) -> memory.all(
                     new Range(call.mm(), call.va(), memory.pages() - call.va()),

@@ -120,7 +120,7 @@ public record Step(List<Call> calls) {
         if (other.type().invisible()) {
             return false;
         }
-        if (call.type() == CallType.DETOUR) {
+        if (call.type() == CallType.MREMAP_FAR) {
             return call.mm() == other.mm();
         }
         if (call.type().has(CallFlag.HOLDS_PAGE)) {

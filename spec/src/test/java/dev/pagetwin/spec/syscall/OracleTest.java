@@ -51,8 +51,8 @@ class OracleTest {
             mmap noreserve=yes; load | data 0 | data 5 | WRONG_DATA
             munmap.all; load va=2 | SIGSEGV | ok | WRONG_FAULT
             mlock; munmap.all | ok | returns 1 | WRONG_RESULT
-            mmap va=3 wide=yes; mremap.detour va=3 | ok | returns -12 | WRONG_RESULT
-            mmap va=3 wide=yes; store va=3 data=7; mremap.detour va=3; load va=3 | data 7 | data 0 | LOST_DATA
+            mmap va=3 wide=yes; mremap.far va=3 | ok | returns -12 | WRONG_RESULT
+            mmap va=3 wide=yes; store va=3 data=7; mremap.far va=3; load va=3 | data 7 | data 0 | LOST_DATA
             mprotect prot=ro; store | SIGSEGV | ok | WRONG_FAULT
             mprotect prot=none; mprotect; ldg | tag 3 | tag 0 | LOST_TAGS
             mremap to=3; read va=3 | data 5 tag 3 | data 5 | LOST_TAGS
@@ -196,7 +196,7 @@ class OracleTest {
             madvise.dontneed len=3 race=2; load; load va=2 | madvise.dontneed len=3; load; load va=2
             uffd.register va=1; punch race=1; uffd.copy va=1 | uffd.register va=1; punch; uffd.copy va=1
             mprotect prot=ro; mem.write; mem.read; mprotect prot=none; mem.read | mprotect prot=ro; mem.read; mprotect prot=none
-            mmap wide=yes; mremap.detour; munmap.all fail-nth=1; load | load
+            mmap wide=yes; mremap.far; munmap.all fail-nth=1; load | load
             file.splice race=1; punch | file.splice; punch
             pin va=1 race=1; truncate | pin va=1; truncate
             munmap race=2; store; load | munmap; store; load

@@ -228,9 +228,9 @@ final class Chain {
             }
             case SWAP_CACHE -> {
                 // The reference keeps the whole folio in the swap cache, with any swap device.
-                add(CallType.HOLD, pages);
+                add(CallType.VMSPLICE, pages);
                 add(CallType.PAGEOUT, pages);
-                add(CallType.RELEASE, pages);
+                add(CallType.VMSPLICE_CLOSE, pages);
                 if (!dice.oneIn(3)) {
                     add(CallType.POPULATE_READ, pages);
                 }
@@ -238,7 +238,7 @@ final class Chain {
             case LAZY_FREE -> add(CallType.FREE, pages);
             case FORKED -> program.propose(program.redraw(CallType.FORK, pages));
             case MAPPED_TWICE -> mapAgain();
-            case REFERENCED -> add(dice.oneIn(3) ? CallType.PIN : CallType.HOLD, page());
+            case REFERENCED -> add(dice.oneIn(3) ? CallType.PIN : CallType.VMSPLICE, page());
             case MERGED -> merge();
             case COLLAPSED -> add(CallType.COLLAPSE, pages);
             case UFFD_WP ->
