@@ -236,6 +236,25 @@ static long do_reclaim(u64 size)
 	return result == -EINTR || result == -EAGAIN ? 0 : result;
 }
 
+/* The upper half comes first, so that a batch over the vector cannot rely on rising addresses. */
+static long do_process_madvise(const struct call *call, u64 address, u64 size)
+{
+	enum {
+		NR_pidfd_open = 434,
+		NR_process_madvise = 440
+	};
+	u64 half = call->len / 2 * shared->unit;
+	struct iovec halves[] = { { address + half, size - half }, { address, half } };
+	long pidfd = sys(pidfd_open, sys(getpid, 0));
+	long result;
+
+	if (pidfd < 0)
+		return pidfd;
+	result = sys(process_madvise, pidfd, halves, ARRAY_SIZE(halves), MADV_PAGEOUT);
+	sys(close, pidfd);
+	return status(result);
+}
+
 static long do_ksm(u64 address, u64 size)
 {
 	long result = sys(madvise, address, size, MADV_MERGEABLE);
@@ -577,6 +596,8 @@ static long make_call(struct thread *self)
 	case CALL_UFFD_MOVE:
 	case CALL_UFFD_POISON:
 		return do_userfaultfd(own->uffd, call, address, size);
+	case CALL_PROCESS_MADVISE:
+		return do_process_madvise(call, address, size);
 	case CALL_KSM:
 		return do_ksm(pointer, size);
 	case CALL_SPLIT:

@@ -80,6 +80,7 @@ public enum CallType {
 
     // No process may notice any of the following, whatever they return.
     PAGEOUT("madvise.pageout va len", Rule.INVISIBLE),
+    PROCESS_MADVISE("process-madvise va len", Rule.INVISIBLE),
     COLD("madvise.cold va len", Rule.INVISIBLE),
     WILLNEED("madvise.willneed va len", Rule.INVISIBLE),
     POPULATE_READ("madvise.populate-read va len", Rule.INVISIBLE),
