@@ -37,6 +37,8 @@ public record CallRow(
         ALWAYS,
         /** Only one program in eight may draw it. */
         RARE,
+        /** Coverage guidance never raises its weight. */
+        SLOW,
         /** It is no trait of a failure. */
         ORDINARY,
         /** It discards the state of its pages, so a chain often applies it to one page only. */

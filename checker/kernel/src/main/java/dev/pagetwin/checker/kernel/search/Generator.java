@@ -102,9 +102,11 @@ final class Generator {
         return type;
     }
 
-    /** Makes a type of call a common one in this program. */
+    /** Makes a type of call a common one in this program, unless it is slow. */
     void favour(CallType type) {
-        weights[type.ordinal()] = Math.max(weights[type.ordinal()], Weights.COMMON);
+        if (!CallTable.row(type).has(CallRow.Flag.SLOW)) {
+            weights[type.ordinal()] = Math.max(weights[type.ordinal()], Weights.COMMON);
+        }
     }
 
     int pmdOrder() {
