@@ -5,6 +5,7 @@ import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmHost;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -24,7 +25,7 @@ final class Qemu {
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
     static final String TRIAL_IMAGE = "trial-image";
-    static final int TRIAL_MEGABYTES = 8;
+    private static final int TRIAL_MEGABYTES = 8;
 
     /** The hypercall, which makes the plugin look for registers and memory, and PSCI's SYSTEM_OFF. */
     private static final List<Integer> TRIAL = List.of(
@@ -54,7 +55,8 @@ final class Qemu {
     }
 
     /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
-    static void trial(VmConfig vm, Path scratch) throws IOException {
+    static void trial(VmHost host, Path scratch) throws IOException {
+        VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);
         Files.write(vm.initramfs(), new byte[Integer.BYTES]);
         ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL.forEach(code::putInt);
@@ -66,7 +68,7 @@ final class Qemu {
         command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
         Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
         if (!result.succeeded() || result.out().isEmpty()) {
-            throw new SetupException(vm.qemu() + ": does not run the plugin, " + result.errorLine());
+            throw new SetupException(host.qemu() + ": does not run the plugin, " + result.errorLine());
         }
     }
 

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmHost;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -40,11 +41,8 @@ public final class Setup {
     private final List<FetchedPackages> fetched = new ArrayList<>();
     private boolean usesPath = true;
     private @Nullable Sandbox sandbox;
-    private @Nullable Emulator emulator;
+    private @Nullable VmHost host;
     private @Nullable Toolchain toolchain;
-
-    /** A QEMU that has passed its trial, and the sandbox in which it did. */
-    private record Emulator(Path program, QemuVersion version, Sandbox sandbox) {}
 
     /**
      * @param say receives one line per item fetched or built
@@ -85,7 +83,7 @@ public final class Setup {
                 tryQemu(qemu.toAbsolutePath());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
-            Path program = qemu().program();
+            Path program = host().qemu();
             for (KernelVersion flavour : flavours) {
                 KernelImage image = kernel(flavour);
                 configure(image, DEFAULT_MEGABYTES);
@@ -113,7 +111,7 @@ public final class Setup {
             }
             KernelVersion version = KernelVersion.of(kernel.get(0));
             // A fetched QEMU brings the xz that unpacks the modules.
-            qemu();
+            host();
             KernelImage stock = kernel(version);
             return new Prepared(stock, configure(stock, DEFAULT_MEGABYTES));
         });
@@ -126,21 +124,10 @@ public final class Setup {
 
     /** A guest of another machine, with local copies of its files, and this machine's QEMU and plugin. */
     public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
-        if (!vm.sandbox().confines()) {
+        if (!vm.host().sandbox().confines()) {
             withoutSandbox();
         }
-        return locked(() -> new VmConfig(
-                qemu().sandbox(),
-                qemu().program(),
-                qemu().version(),
-                new GuestFiles(cache).plugin(),
-                image,
-                initramfs,
-                vm.megabytes(),
-                vm.cpus(),
-                vm.parameters(),
-                vm.marks(),
-                vm.settings()));
+        return locked(() -> vm.on(host(), image, initramfs));
     }
 
     /** The tools that build a kernel. */
@@ -150,18 +137,7 @@ public final class Setup {
 
     private VmConfig configure(KernelImage image, int megabytes) {
         GuestFiles files = new GuestFiles(cache);
-        return new VmConfig(
-                qemu().sandbox(),
-                qemu().program(),
-                qemu().version(),
-                files.plugin(),
-                image.image(),
-                files.initramfs(files.executor(this::compiler), image.modules()),
-                megabytes,
-                1,
-                "",
-                new BitSet(),
-                List.of());
+        return new VmConfig(host(), image.image(), files.initramfs(files.executor(this::compiler), image.modules()), megabytes);
     }
 
     private <T> T locked(Supplier<T> work) {
@@ -279,40 +255,27 @@ public final class Setup {
                 : sandbox().running(program);
     }
 
-    private Emulator qemu() {
-        if (emulator == null) {
+    /** A QEMU that has passed its trial, and the sandbox in which it did. */
+    private VmHost host() {
+        if (host == null) {
             // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
             sandbox();
             new GuestFiles(cache).plugin();
-            emulator = choose(
+            host = choose(
                     "QEMU",
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
                     this::tryQemu,
                     () -> Qemu.fetch(hosts(), cache.qemuDirectory(), cache.scratch()));
         }
-        return emulator;
+        return host;
     }
 
-    private Emulator tryQemu(Path program) {
+    private VmHost tryQemu(Path program) {
         QemuVersion version = QemuVersion.parse(Qemu.version(program, cache.scratch()));
-        Sandbox confined = sandboxFor(program, cache.qemuDirectory());
-        Directories.beside(
-                cache.scratch(),
-                work -> Qemu.trial(
-                        new VmConfig(
-                                        confined,
-                                        program,
-                                        new GuestFiles(cache).plugin(),
-                                        work.resolve(Qemu.TRIAL_IMAGE),
-                                        work.resolve("initramfs"),
- Qemu.TRIAL_MEGABYTES,
-                                        1,
-                                        "",
-                                        new BitSet())
-                                .withQemuVersion(version),
-                        work));
-        return new Emulator(program, version, confined);
+        VmHost tried = new VmHost(sandboxFor(program, cache.qemuDirectory()), program, version, new GuestFiles(cache).plugin());
+        Directories.beside(cache.scratch(), work -> Qemu.trial(tried, work));
+        return tried;
     }
 
     private Toolchain compiler() {

@@ -76,7 +76,7 @@ public final class Runner implements AutoCloseable {
     }
 
     QemuVersion qemuVersion() {
-        return config.qemuVersion();
+        return config.host().qemuVersion();
     }
 
     /** The work done so far, in calls. Unlike time it is the same in every run. */

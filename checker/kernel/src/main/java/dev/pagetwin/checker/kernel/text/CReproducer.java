@@ -14,6 +14,7 @@ import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmHost;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.spec.op.Ptrace;
@@ -198,16 +199,7 @@ public final class CReproducer {
     }
 
     private static List<String> commands(Program program) {
-        List<String> qemu = new ArrayList<>(new VmConfig(
-                        Sandbox.NONE,
-                        Path.of("qemu-system-aarch64"),
-                        Path.of(""),
-                        Path.of("Image"),
-                        Path.of("init.cpio"),
-                        NODE_MEGABYTES,
-                        1,
-                        "",
-                        new BitSet())
+        List<String> qemu = new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
                 .forSetup(program.setup())
                 .command());
         int plugin = qemu.indexOf("-plugin");

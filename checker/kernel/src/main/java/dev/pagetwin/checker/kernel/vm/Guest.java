@@ -48,9 +48,9 @@ public final class Guest implements AutoCloseable {
     public static Guest boot(VmConfig config) {
         Guest guest;
         try {
-            guest = new Guest(config.sandbox(), new ProcessBuilder(config.confinedCommand()).start());
+            guest = new Guest(config.host().sandbox(), new ProcessBuilder(config.confinedCommand()).start());
         } catch (IOException e) {
-            throw new GuestException(config.qemu() + ": cannot be started, " + e.getMessage());
+            throw new GuestException(config.host().qemu() + ": cannot be started, " + e.getMessage());
         }
         guest.exchange(Protocol.boot(config.marks(), config.settings()), guest.boot);
         return guest;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
@@ -12,17 +11,13 @@ import java.util.stream.Stream;
 /**
  * Everything that determines a guest. It has no network, no disk and no access to the host's files.
  *
- * @param sandbox one in which QEMU runs; the other files are added to it
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line
  * @param marks instructions of special interest, numbered as by {@link Trace#instruction}
  * @param settings written in this order; a kernel that refuses one still boots
  */
 public record VmConfig(
-        Sandbox sandbox,
-        Path qemu,
-        QemuVersion qemuVersion,
-        Path plugin,
+        VmHost host,
         Path image,
         Path initramfs,
         int megabytes,
@@ -58,59 +53,36 @@ public record VmConfig(
                     + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";
 
-    /** A guest of the oldest QEMU, with no settings. */
-    public VmConfig(
-            Sandbox sandbox,
-            Path qemu,
-            Path plugin,
-            Path image,
-            Path initramfs,
-            int megabytes,
-            int cpus,
-            String parameters,
-            BitSet marks) {
-        this(
-                sandbox,
-                qemu,
-                QemuVersion.OLDEST,
-                plugin,
-                image,
-                initramfs,
-                megabytes,
-                cpus,
-                parameters,
-                marks,
-                List.of());
+    /** A guest with one CPU, and no parameters, marks or settings. */
+    public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
+        this(host, image, initramfs, megabytes, 1, "", new BitSet(), List.of());
     }
 
-    public VmConfig withQemuVersion(QemuVersion qemuVersion) {
-        return new VmConfig(
-                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+    /** The same guest on another machine, which has its own copies of the files. */
+    public VmConfig on(VmHost host, Path image, Path initramfs) {
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withSettings(List<Setting> settings) {
         return new VmConfig(
-                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withParameters(String parameters) {
         return new VmConfig(
-                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withMarks(BitSet marks) {
         return new VmConfig(
-                sandbox, qemu, qemuVersion, plugin, image, initramfs, megabytes, cpus, parameters, marks, settings);
+                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
         String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " : "") + parameters;
         return new VmConfig(
-                sandbox,
-                qemu,
-                qemuVersion,
-                plugin,
+                host,
                 image,
                 initramfs,
                 megabytes,
@@ -127,13 +99,13 @@ public record VmConfig(
 
     /** {@link #command} in the sandbox. */
     public List<String> confinedCommand() {
-        return sandbox.reading(plugin, image, initramfs).wrap(command());
+        return host.sandbox().reading(host.plugin(), image, initramfs).wrap(command());
     }
 
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
     public List<String> command() {
-        List<String> command = new ArrayList<>(List.of(qemu.toString()));
-        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu " + qemuVersion.cpu()
+        List<String> command = new ArrayList<>(List.of(host.qemu().toString()));
+        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu " + host.qemuVersion().cpu()
                 + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
                 + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
                 + " -smp " + cpus + " -m " + Protocol.NODES * megabytes;
@@ -142,7 +114,7 @@ public record VmConfig(
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));
         }
-        command.addAll(List.of("-plugin", "file=" + plugin.toString().replace(",", ",,")));
+        command.addAll(List.of("-plugin", "file=" + host.plugin().toString().replace(",", ",,")));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);

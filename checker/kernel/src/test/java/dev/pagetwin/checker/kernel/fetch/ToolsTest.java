@@ -116,8 +116,7 @@ class ToolsTest {
         assertThat(said).singleElement().asString().endsWith("does not confine writes");
         assertThat(setup().withoutSandbox()
                         .prepare(List.of("6.12"), null)
-                        .vm()
-                        .sandbox()
+                        .vm().host().sandbox()
                         .confines())
                 .isFalse();
     }

@@ -58,7 +58,7 @@ class SnapshotTest {
     void aTraceIsAFunctionOfItsProgram(int cpus, String parameter, Trace.End end) {
         VmConfig config = stock().withParameters(parameter + " sysctl.vm.panic_on_oom=2")
                 .forSetup(RACE.setup().with(Arg.CPUS, cpus));
-        assumeTrue(cpus == 1 || config.qemuVersion().repeatsTwoCpus(), "two CPUs do not repeat in this QEMU");
+        assumeTrue(cpus == 1 || config.host().qemuVersion().repeatsTwoCpus(), "two CPUs do not repeat in this QEMU");
         Program race = new Program(RACE.setup().with(Arg.CPUS, cpus), RACE.calls());
         try (Vm vm = QemuVm.boot(config);
                 Vm booting = new QemuVm(config, QemuVm.initialState(config), "a test")) {
@@ -92,12 +92,11 @@ class SnapshotTest {
     @Test
     void aQemuWithoutItsInternalsLoadsThePlugin(@TempDir Path directory) throws IOException {
         VmConfig stock = stock();
-        String binary = Files.readString(stock.plugin(), StandardCharsets.ISO_8859_1);
+        VmHost host = stock.host();
+        String binary = Files.readString(host.plugin(), StandardCharsets.ISO_8859_1);
         Path plugin = Files.writeString(
                 directory.resolve("plugin.so"), binary.replace("tlb_destroy", "tlb_missing"), StandardCharsets.ISO_8859_1);
-        VmConfig config = new VmConfig(
-                stock.sandbox(), stock.qemu(), stock.qemuVersion(), plugin, stock.image(), stock.initramfs(),
-                stock.megabytes(), 1, "", stock.marks(), List.of());
+        VmConfig config = stock.on(new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
         try (Vm vm = config.boot(RACE.setup())) {
             assertThat(vm.slowBecause()).startsWith("QEMU lacks the symbol tlb_missing");
             vm.runTo(RACE, 3, false);

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmHost;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.search.Progress;
@@ -142,7 +143,7 @@ class PatchVerdictTest {
     }
 
     private KernelFailures failures() {
-        VmConfig vm = new VmConfig(Sandbox.NONE, temp, temp, temp, temp, 96, 1, "", new BitSet());
+        VmConfig vm = new VmConfig(VmHost.PLAIN, temp, temp, 96);
         return new KernelFailures(
                 new KernelTarget(
                         vm,

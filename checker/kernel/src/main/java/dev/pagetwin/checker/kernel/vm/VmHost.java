@@ -1,0 +1,15 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import dev.pagetwin.checker.host.Sandbox;
+import java.nio.file.Path;
+
+/**
+ * The programs that run a guest on this machine.
+ *
+ * @param sandbox one in which QEMU runs; the plugin and the guest's files are added to it
+ */
+public record VmHost(Sandbox sandbox, Path qemu, QemuVersion qemuVersion, Path plugin) {
+    /** The oldest QEMU, from PATH, for commands that are only printed. */
+    public static final VmHost PLAIN =
+            new VmHost(Sandbox.NONE, Path.of("qemu-system-aarch64"), QemuVersion.OLDEST, Path.of(""));
+}
