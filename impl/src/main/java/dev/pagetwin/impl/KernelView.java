@@ -444,7 +444,7 @@ public final class KernelView {
         return k.arch.expectedFileTags(offset, slot, tagsOut);
     }
 
-    /** Whether the slot has leaked tag storage; see {@code ArchHooks.orphan}. */
+    /** Whether the slot has leaked tag storage; see {@code ArchHooks.hasLeakedTags}. */
     public boolean hasLeakedTags(@SlotNo int slot) {
         return k.arch.hasLeakedTags(slot);
     }

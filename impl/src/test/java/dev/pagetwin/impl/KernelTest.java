@@ -70,7 +70,7 @@ class KernelTest {
 
     @ParameterizedTest
     @MethodSource("setups")
-    void noRecordIsAnOrphanAfterAnyStep(Setup setup) {
+    void noStepLeaksSavedTags(Setup setup) {
         Kernel k = setup.boot();
         RandomSteps steps = new RandomSteps(setup.geometry(), 2);
         for (int i = 0; i < STEPS; i++) {

@@ -22,7 +22,7 @@ public record Accounting(
         IdMap<SlotId, Integer> users,
         IdMap<Pfn, Integer> storageUsers,
         List<String> leakedTags) {
-    /** A ledger for a machine with fixed tag storage. */
+    /** The counters of a machine with fixed tag storage. */
     public Accounting(
             IdMap<Pfn, Integer> references,
             IdMap<Pfn, Integer> mappings,

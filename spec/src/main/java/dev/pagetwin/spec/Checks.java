@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Coverage and violations of a property: how often its premise held, and where the property failed. */
+/** Coverage and violations of a property: how often its precondition held, and where the property failed. */
 public final class Checks {
     private long reached;
     private List<String> broken = List.of();
@@ -19,7 +19,7 @@ public final class Checks {
         }
     }
 
-    /** How often the premise was met. */
+    /** How often the precondition was met. */
     public long reached() {
         return reached;
     }

@@ -13,7 +13,7 @@ import dev.pagetwin.spec.Machine;
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  */
 public record Invariant(String name, String sentence, String harm, String risk, Rule rule) {
-    /** Reports every place where the premise holds, and whether the property does. */
+    /** Reports every place where the precondition holds, and whether the property does. */
     @FunctionalInterface
     public interface Rule {
         void judge(Machine m, Accounting accounting, Checks checks);

@@ -31,7 +31,7 @@ public interface Monitor {
     }
 
     /**
-     * Reports every time the premise held, and whether the property did.
+     * Reports every time the precondition held, and whether the property did.
      *
      * @param before the state before the step
      * @param events what the step did, in order

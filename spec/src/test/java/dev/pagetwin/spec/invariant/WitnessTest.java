@@ -252,7 +252,7 @@ class WitnessTest {
                         "NoLostData",
                         "the device forgot",
                         SWAPPED,
-                        m -> owes(m, m.blank().withTags(tagsDue(m)))),
+                        m -> withSlotContent(m, m.blank().withTags(expectedTags(m)))),
                 state(
                         "NoLostData",
                         "the page read ahead has other data",
@@ -262,17 +262,17 @@ class WitnessTest {
                         "NoLostTags",
                         "the record is lost",
                         SWAPPED,
-                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "NoLostTags",
                         "the record is lost while the page is read ahead",
                         AHEAD,
-                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "NoLostTags",
                         "the record is somebody else's",
                         SWAPPED,
-                        m -> owes(m, m.slot(S0).expected().withTags(SEVEN))),
+                        m -> withSlotContent(m, m.slot(S0).expected().withTags(SEVEN))),
                 state(
                         "NoLostTags",
                         "the page read ahead has foreign tags, which overrule the record",
@@ -380,12 +380,12 @@ class WitnessTest {
                         "NoLostData",
                         "the device forgot what is the file's",
                         FILE_STORED,
-                        m -> owes(m, m.blank().withTags(tagsDue(m)))),
+                        m -> withSlotContent(m, m.blank().withTags(expectedTags(m)))),
                 state(
                         "NoLostTags",
                         "the record is lost that is the file's",
                         FILE_STORED,
-                        m -> owes(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
+                        m -> withSlotContent(m, m.slot(S0).expected().withoutTags(TagState.UNTAGGED))),
                 state(
                         "EmptyEntryReadsZero",
                         "a hole that remembers",
@@ -428,11 +428,11 @@ class WitnessTest {
                                                 .with(V1, m.mm(A).vmas().at(V1).protectedAs(Prot.RW, true))))));
     }
 
-    private static Machine owes(Machine m, Page expected) {
+    private static Machine withSlotContent(Machine m, Page expected) {
         return m.withSlot(S0, m.slot(S0).withExpected(expected));
     }
 
-    private static Tags tagsDue(Machine m) {
+    private static Tags expectedTags(Machine m) {
         return m.slot(S0).expected().tags();
     }
 
@@ -781,7 +781,7 @@ class WitnessTest {
     }
 
     @Test
-    void anOrphanIsReportedOnceWhateverTheSlots() {
+    void reportsLeakedTagsOnce() {
         Machine full = SWAPPED.tagged(A, V1, P1).swapOut(A, V1, Scenario.S1).machine();
         assertThat(orphaned(full).broken()).hasSize(1);
         assertThat(orphaned(BOOT.machine()).broken()).hasSize(1);

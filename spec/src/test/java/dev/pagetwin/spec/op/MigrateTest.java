@@ -284,7 +284,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void aPageThatNobodyMapsMigratesWithItsTagsStillDue() {
+    void migratingAnUnmappedPageKeepsItsSavedTags() {
         Scenario ahead = OWNER.swapOut(A, V0, S0)
                 .then(new Readahead(S0, P0))
                 .then(ISOLATE)

@@ -131,7 +131,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void dropOfAPageReadAheadAndNeverMappedKeepsTheTagsDue() {
+    void droppingAReadaheadPageKeepsItsSavedTags() {
         Scenario out = WRITTEN.drop(P0);
         Machine m = out.then(new Readahead(S0, P1))
                 .then(new Reclaim.Isolate(P1))

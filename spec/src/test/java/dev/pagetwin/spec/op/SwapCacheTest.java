@@ -35,7 +35,7 @@ class SwapCacheTest extends PathTest {
     }
 
     @Test
-    void readaheadBringsTheDataAndLeavesTheTagsDue() {
+    void readaheadReadsDataButDoesNotRestoreTags() {
         Machine m = SWAPPED.then(AHEAD).machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));

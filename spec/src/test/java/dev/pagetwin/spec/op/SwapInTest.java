@@ -46,7 +46,7 @@ class SwapInTest extends PathTest {
     }
 
     @Test
-    void readBringsTheDataAndLeavesTheTagsDue() {
+    void readLoadsDataButDoesNotRestoreTags() {
         Machine m = READ.machine();
         assertThat(m.folio(P1)).isEqualTo(Folio.NEW.withSlot(S0));
         assertThat(m.page(P1)).isEqualTo(m.blank().withData(5));

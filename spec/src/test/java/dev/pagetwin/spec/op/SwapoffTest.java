@@ -42,10 +42,10 @@ class SwapoffTest extends PathTest {
 
     @Test
     void swapoffDrainsTheReturnCache() {
-        Scenario returning = SWAPPED.swapIn(A, V0, P0).then(new FreeSwap(P0));
-        assertThat(returning.machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
+        Scenario inSlotCache = SWAPPED.swapIn(A, V0, P0).then(new FreeSwap(P0));
+        assertThat(inSlotCache.machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
 
-        Machine m = returning.then(new Swapoff()).machine();
+        Machine m = inSlotCache.then(new Swapoff()).machine();
         assertThat(m.devices().at(SwapDeviceId.FIRST)).isEqualTo(SwapDeviceState.IN_SWAPOFF);
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2));
     }

@@ -28,7 +28,7 @@ class WillneedTest extends PathTest {
     private static final Op WILLNEED = new Willneed(A, V0, P1);
 
     @Test
-    void theEntryStaysAndTheTagsAreDueStill() {
+    void keepsTheSwapEntryAndTheSavedTags() {
         Scenario read = SWAPPED.then(WILLNEED);
         assertThat(read.machine()).isEqualTo(SWAPPED.then(new Readahead(S0, P1)).machine());
         assertThat(read.machine().mm(A).swap(V0)).isNotNull();

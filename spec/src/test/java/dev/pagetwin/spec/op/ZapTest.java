@@ -49,7 +49,7 @@ class ZapTest extends PathTest {
     }
 
     @Test
-    void aSlotWithUsersLeftKeepsWhatIsDue() {
+    void aSlotStillInUseKeepsItsContent() {
         Scenario shared = OWNER.swapOut(A, V0, S0).fork(A, B);
         Machine m = shared.then(new Munmap(A, V0, 1)).then(ZAP).machine();
         assertThat(m.slot(S0)).isEqualTo(shared.machine().slot(S0));

@@ -110,7 +110,7 @@ class CommandsTest {
     }
 
     @Test
-    void foreignDesignThatIsWrongGetsAFileAndAStory() throws IOException {
+    void writesADescribedCounterexampleForAWrongUserDesign() throws IOException {
         String design = ForgetfulDesign.class.getName();
         Object[] args = {
             "check", "--design", design, "--preset", "tiny-unuse", "--seed", 1, "--steps", 50_000, "--out", temp

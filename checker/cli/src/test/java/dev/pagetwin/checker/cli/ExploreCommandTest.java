@@ -65,7 +65,7 @@ class ExploreCommandTest {
     }
 
     @Test
-    void aLimitIsSaid() {
+    void reportsALimit() {
         Ran ran = Ran.of("explore", "--preset", "tiny-swap", "--depth", "6", "--quiet");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(ran.out()).isEqualTo("INCONCLUSIVE: tiny-swap, the depth of 6 steps was reached\n");

@@ -52,7 +52,7 @@ class KernelCommandTest {
     }
 
     @Test
-    void anEmptyCacheIsSaidToBeEmpty() {
+    void reportsAnEmptyCache() {
         Ran ran = Ran.of("list", "kernels", "--cache", directory);
         assertThat(ran.out())
                 .isEqualTo("no kernel in " + directory + "; pagetwin setup gets some" + System.lineSeparator());

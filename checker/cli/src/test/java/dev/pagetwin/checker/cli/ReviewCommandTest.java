@@ -69,7 +69,7 @@ class ReviewCommandTest {
                 .containsOnly("FAIL");
     }
 
-    /** The posting has to answer as the catalogue says; the designs beside it, if asked, have to hold. */
+    /** The series has to answer as the catalogue says; the designs beside it, if asked, have to hold. */
     static JsonObject answered(String name, Path temp, String... more) throws Exception {
         List<Object> args = new ArrayList<>(List.of("review", name, "--json", "--out", temp));
         args.addAll(List.of(more));
@@ -182,7 +182,7 @@ class ReviewCommandTest {
     }
 
     @Test
-    void aPostingThatNobodyKnowsIsBadInput() {
+    void anUnknownSeriesIsBadInput() {
         Ran ran = Ran.of("review", "mips");
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err())

@@ -18,7 +18,7 @@ class ReviewLarge {
 
     @ParameterizedTest
     @ValueSource(strings = {"adi", "mte-2020", "contpte"})
-    void theDesignsBesideThePostingHoldInEveryStateOfEachPreset(String series) throws Exception {
+    void alternativeDesignsPassExhaustiveSearch(String series) throws Exception {
         assertThat(ReviewCommandTest.answered(series, temp).getAsJsonArray("others"))
                 .isNotEmpty();
     }

@@ -42,13 +42,13 @@ final class ReplayTarget implements Target {
 
     @Override
     public boolean take(byte[] input) {
-        byte[] mended = Mended.of(input);
-        Counterexample cex = CexTarget.parsed(mended);
+        byte[] repaired = InputRepair.of(input);
+        Counterexample cex = CexTarget.parsed(repaired);
         Design design = cex == null ? null : Stage.design(cex);
         if (design == null || ReplayCost.replay(cex) > MAX) {
             return false;
         }
-        CexFile file = new CexFile("some/file.cex", new String(mended, StandardCharsets.UTF_8), cex);
+        CexFile file = new CexFile("some/file.cex", new String(repaired, StandardCharsets.UTF_8), cex);
         replay.findings(file, design, Designs.reference()).forEach(OneLine::check);
         Divergence found =
                 Twin.run(cex.bounds(), design, cex.compare(), cex.ops()).divergence();

@@ -48,7 +48,7 @@ final class ShowTarget implements Target {
 
     @Override
     public boolean take(byte[] input) {
-        Counterexample cex = CexTarget.parsed(Mended.of(input));
+        Counterexample cex = CexTarget.parsed(InputRepair.of(input));
         Design design = cex == null ? null : Stage.design(cex);
         if (design == null || !isSmall(cex)) {
             return false;

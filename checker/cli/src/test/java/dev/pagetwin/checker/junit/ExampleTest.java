@@ -43,7 +43,7 @@ class ExampleTest {
 
     /** Mirrors the example's own test. */
     @Test
-    void theDesignFailsWithItsStory() throws Exception {
+    void theDesignFailsWithADescription() throws Exception {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
             Constructor<?> made =

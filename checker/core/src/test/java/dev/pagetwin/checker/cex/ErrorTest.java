@@ -356,7 +356,7 @@ class ErrorTest {
     }
 
     @TestFactory
-    List<DynamicTest> theStoryAndTheStepsAreRefused() {
+    List<DynamicTest> rejectsBadDescriptionsAndSteps() {
         return tests(STEPS);
     }
 

@@ -100,7 +100,7 @@ class FormatTest {
     }
 
     @Test
-    void whatAnExceptionSaidIsMadeFitForALine() throws CexException {
+    void fitsExceptionMessagesOnOneLine() throws CexException {
         var raw = new Difference("exception", "", "IllegalState: a\tb\r\n  \u00e9 " + "very ".repeat(100) + "long");
         Counterexample cex = found(new Divergence(FailureClass.CRASH, 2, List.of(raw), List.of()));
         Difference clean = cex.divergence().differences().get(0);

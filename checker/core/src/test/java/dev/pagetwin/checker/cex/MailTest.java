@@ -100,7 +100,7 @@ class MailTest {
     }
 
     @Test
-    void whatIsWrongIsSaidWhereItStandsInTheMail() {
+    void reportsErrorsAtTheirPositionInTheMail() {
         String mail = "Hello\n\n" + quoted(Samples.TEXT.replace("reclaim.unmap", "reclaim.umap"), "> ");
         assertThatExceptionOfType(CexException.class)
                 .isThrownBy(() -> Counterexamples.parse("mail", mail))

@@ -62,7 +62,7 @@ class RaceCoverageTest {
     }
 
     @Test
-    void whatIsSaidToBeImpossibleAndHappensIsNamed() {
+    void reportsImpossibleRacesThatOccur() {
         RaceCoverage races = new RaceCoverage();
         RaceCoverage.Race wrong = new RaceCoverage.Race(inFlight("swapoff"), kind("flush-slot"));
         assertThat(ImpossibleRaces.why(wrong)).isNotNull();

@@ -150,7 +150,7 @@ class MinimiserTest {
     }
 
     @Test
-    void keepsTheFirstBrokenPropertyUnlessToldThatTheClassIsEnough() {
+    void keepsTheFirstViolatedPropertyUnlessOnlyTheClassMatters() {
         Case of = Case.of("tiny-fork", SHARED, ALONE);
         List<Op> ops = of.walk(new FailureIdentity(FailureClass.DIVERGENCE, SHARED.breaks()), 1);
         var target = Objects.requireNonNull(of.toy.run(ops).divergence());

@@ -308,7 +308,7 @@ class ExportsTest {
     // ---- bad places
 
     @Test
-    void placesThatCannotBeWrittenAreToldBeforeTheWork() throws IOException {
+    void rejectsUnwritableOutputsBeforeTheRun() throws IOException {
         Path blocker = Files.writeString(temp.resolve("a"), "");
         bad(
                 blocker.resolve("x") + ": cannot be written to, " + blocker + " is not a directory",

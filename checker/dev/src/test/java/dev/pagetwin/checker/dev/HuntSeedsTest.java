@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** {@code pagetwin-dev hunt --seeds}. */
 class HuntSeedsTest {
     @Test
-    void everySeedHasAColumnAndTheRatioIsSaid() {
+    void printsAColumnPerSeedAndTheRatio() {
         Ran ran = Dev.run("hunt", "fork-keeps-write", "cow-forgets-tags", "--seed", 1, "--seeds", 2, "--steps", 50_000);
         assertThat(ran.err()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);

@@ -30,7 +30,7 @@ class KernelFilesTest {
     }
 
     @Test
-    void theFlagCameBeforeTheTagsIn61() {
+    void flagIsSetBeforeTagsIn61() {
         Ran ran = files("6.1");
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
         assertThat(ran.out())

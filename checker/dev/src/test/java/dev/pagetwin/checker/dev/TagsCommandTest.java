@@ -78,7 +78,7 @@ class TagsCommandTest {
     }
 
     @Test
-    void whatCannotBeIsSaidInOneLine() {
+    void rejectsBadInputInOneLine() {
         Ran ran = tags("--page-size", 8);
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err().strip()).isEqualTo("pagetwin: --page-size 8: expected 4, 16 or 64");

@@ -34,23 +34,23 @@ class TagStorageDesignTest {
         "tiny-storage-protect, 5",
         "tiny-storage-ptrace, 5"
     })
-    void theSecondPostingDiverges(String preset, int steps) throws IOException {
+    void v2Diverges(String preset, int steps) throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V2, preset)).isEqualTo(steps);
     }
 
     @ParameterizedTest
     @CsvSource({"tiny-storage-order, 2", "tiny-storage-odd, 2", "tiny-storage-start, 2", "tiny-storage-swap, 9"})
-    void theThirdPostingDiverges(String preset, int steps) throws IOException {
+    void v3Diverges(String preset, int steps) throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V3, preset)).isEqualTo(steps);
     }
 
     @Test
-    void theThirdPostingHasTheRightBlocksWhereAFolioNeedsOne() throws IOException {
+    void v3IsRightWhereAFolioNeedsOneBlock() throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V3, "tiny-storage-large")).isNull();
     }
 
     @Test
-    void nothingOfThePostingsIsSeenWhereTagStorageIsNotManaged() throws IOException {
+    void v2AndV3HaveNoEffectWithFixedTagStorage() throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V2, "tiny-contpte")).isNull();
         assertThat(divergesAfter(TagStorageDesign.V3, "tiny-contpte")).isNull();
     }

@@ -84,8 +84,8 @@ class TagStorageCountsTest {
                     .count();
         }
 
-        Came came() {
-            return new Came(leaked(), never, early);
+        Outcome outcome() {
+            return new Outcome(leaked(), never, early);
         }
     }
 
@@ -94,8 +94,8 @@ class TagStorageCountsTest {
      * @param never how often a block that is not reserved was freed
      * @param early how often a block was released that had users
      */
-    private record Came(int leaked, int never, int early) {
-        static final Came BALANCED = new Came(0, 0, 0);
+    private record Outcome(int leaked, int never, int early) {
+        static final Outcome BALANCED = new Outcome(0, 0, 0);
     }
 
     private static Storage reserved(Formula way, int start, int block, int order, int first) {
@@ -106,16 +106,16 @@ class TagStorageCountsTest {
         return storage;
     }
 
-    private static Came freedWhole(Formula way, int start, int block, int order, int first) {
+    private static Outcome freedWhole(Formula way, int start, int block, int order, int first) {
         Storage storage = reserved(way, start, block, order, first);
         storage.free(first, 1 << order);
-        return storage.came();
+        return storage.outcome();
     }
 
-    private static Came freedPageByPage(Formula way, int start, int block, int order, int first) {
+    private static Outcome freedPageByPage(Formula way, int start, int block, int order, int first) {
         Storage storage = reserved(way, start, block, order, first);
         split(storage, order, first);
-        return storage.came();
+        return storage.outcome();
     }
 
     private static void split(Storage storage, int order, int first) {
@@ -125,11 +125,11 @@ class TagStorageCountsTest {
     }
 
     /** With a page beside the folio that has its tags in the folio's last block, too. */
-    private static Came freedBesideANeighbour(Formula way, int block, int order, int first) {
+    private static Outcome freedBesideANeighbour(Formula way, int block, int order, int first) {
         Storage storage = reserved(way, 0, block, order, first);
         storage.reserve(first + (1 << order), 1);
         split(storage, order, first);
-        return storage.came();
+        return storage.outcome();
     }
 
     private interface Each {
@@ -155,10 +155,10 @@ class TagStorageCountsTest {
         everywhere(SIZES, (block, order, first) -> {
             for (int start : new int[] {0, 8, 16}) {
                 int at = first + up(start, 1 << order);
-                assertThat(freedWhole(OURS, start, block, order, at)).isEqualTo(Came.BALANCED);
-                assertThat(freedPageByPage(OURS, start, block, order, at)).isEqualTo(Came.BALANCED);
+                assertThat(freedWhole(OURS, start, block, order, at)).isEqualTo(Outcome.BALANCED);
+                assertThat(freedPageByPage(OURS, start, block, order, at)).isEqualTo(Outcome.BALANCED);
             }
-            assertThat(freedBesideANeighbour(OURS, block, order, first)).isEqualTo(Came.BALANCED);
+            assertThat(freedBesideANeighbour(OURS, block, order, first)).isEqualTo(Outcome.BALANCED);
         });
     }
 
@@ -166,7 +166,7 @@ class TagStorageCountsTest {
     void whatWasPostedIsBalancedIfFreedWholeEvenWhereItsBlocksAreWrong() {
         everywhere(SIZES, (block, order, first) -> {
             for (Formula way : List.of(V2, REPLY, V3)) {
-                assertThat(freedWhole(way, 0, block, order, first)).isEqualTo(Came.BALANCED);
+                assertThat(freedWhole(way, 0, block, order, first)).isEqualTo(Outcome.BALANCED);
             }
         });
     }
@@ -175,7 +175,7 @@ class TagStorageCountsTest {
     void whatWasPostedIsBalancedInBlocksOfOnePage() {
         everywhere(List.of(1), (block, order, first) -> {
             for (Formula way : List.of(V2, REPLY, V3)) {
-                assertThat(freedPageByPage(way, 0, block, order, first)).isEqualTo(Came.BALANCED);
+                assertThat(freedPageByPage(way, 0, block, order, first)).isEqualTo(Outcome.BALANCED);
             }
         });
     }
@@ -183,23 +183,23 @@ class TagStorageCountsTest {
     @Test
     void notEvenInBlocksOfOnePageIsItBalancedWhereTheRegionStartsElsewhere() {
         for (Formula way : List.of(V2, REPLY, V3)) {
-            assertThat(freedPageByPage(way, 16, 1, 5, 32)).isEqualTo(new Came(1, 16, 0));
+            assertThat(freedPageByPage(way, 16, 1, 5, 32)).isEqualTo(new Outcome(1, 16, 0));
         }
     }
 
     @Test
     void v2LeaksFromOrder6OnWhereBlocksHaveMorePagesAndDoesNothingWorse() {
         everywhere(SIZES, (block, order, first) -> {
-            Came came = freedPageByPage(V2, 0, block, order, first);
-            assertThat(came.leaked() > 0).as(block + " " + order).isEqualTo(block >= 2 && order >= 6);
-            assertThat(came.never() + came.early()).isZero();
+            Outcome outcome = freedPageByPage(V2, 0, block, order, first);
+            assertThat(outcome.leaked() > 0).as(block + " " + order).isEqualTo(block >= 2 && order >= 6);
+            assertThat(outcome.never() + outcome.early()).isZero();
         });
     }
 
     @ParameterizedTest
     @CsvSource({"2, 8", "4, 12", "8, 14", "16, 15"})
     void v2KeepsSoManyBlocksForEverOfOrder9(int block, int blocks) {
-        assertThat(freedPageByPage(V2, 0, block, 9, 512)).isEqualTo(new Came(blocks, 0, 0));
+        assertThat(freedPageByPage(V2, 0, block, 9, 512)).isEqualTo(new Outcome(blocks, 0, 0));
     }
 
     @Test
@@ -208,7 +208,7 @@ class TagStorageCountsTest {
         assertThat(storage.counters.values()).containsExactly(64, 64);
         split(storage, 6, 64);
         assertThat(storage.counters.values()).as("kept for nobody").containsExactly(32, 32);
-        assertThat(storage.came()).isEqualTo(new Came(2, 0, 0));
+        assertThat(storage.outcome()).isEqualTo(new Outcome(2, 0, 0));
     }
 
     @Test
@@ -220,9 +220,9 @@ class TagStorageCountsTest {
                                     * Region.RATIO
                                     * block,
                     0);
-            assertThat(freedPageByPage(V3, 0, block, order, first)).isEqualTo(new Came(0, unreserved, 0));
+            assertThat(freedPageByPage(V3, 0, block, order, first)).isEqualTo(new Outcome(0, unreserved, 0));
         });
-        assertThat(freedPageByPage(V3, 0, 2, 9, 512)).isEqualTo(new Came(0, 256, 0));
+        assertThat(freedPageByPage(V3, 0, 2, 9, 512)).isEqualTo(new Outcome(0, 256, 0));
     }
 
     @Test
@@ -230,7 +230,7 @@ class TagStorageCountsTest {
         everywhere(
                 POWERS,
                 (block, order, first) -> assertThat(freedPageByPage(REPLY, 0, block, order, first))
-                        .isEqualTo(Came.BALANCED));
+                        .isEqualTo(Outcome.BALANCED));
     }
 
     /** 128 pages are 96 of one block and 32 of the next, or 64 of each; never 96 of both. */
@@ -240,16 +240,16 @@ class TagStorageCountsTest {
         assertThat(REPLY.reserved(storage.region, 0, 128)).isEqualTo(new BlockReservation.Reserved(2, 0, 0));
         assertThat(storage.counters.values()).containsExactly(96, 96);
         split(storage, 7, 0);
-        assertThat(storage.came()).isEqualTo(new Came(1, 0, 0));
+        assertThat(storage.outcome()).isEqualTo(new Outcome(1, 0, 0));
     }
 
     @Test
     void v3AndTheReplyLeakAndReleaseANeighboursBlockWhereAFolioStraddlesTwo() {
         for (Formula way : List.of(REPLY, V3)) {
-            assertThat(freedPageByPage(way, 0, 3, 6, 64)).isEqualTo(new Came(1, 32, 0));
+            assertThat(freedPageByPage(way, 0, 3, 6, 64)).isEqualTo(new Outcome(1, 32, 0));
             assertThat(freedBesideANeighbour(way, 3, 6, 64))
                     .as("released with its first page, under the neighbour")
-                    .isEqualTo(new Came(1, 31, 1));
+                    .isEqualTo(new Outcome(1, 31, 1));
         }
     }
 
@@ -273,7 +273,7 @@ class TagStorageCountsTest {
         });
         Storage storage = reserved(each, 0, 16, 9, 512);
         storage.free(512, 1);
-        assertThat(storage.came()).isEqualTo(new Came(0, 0, 1));
+        assertThat(storage.outcome()).isEqualTo(new Outcome(0, 0, 1));
         assertThat(storage.users.values())
                 .singleElement()
                 .satisfies(users -> assertThat(users).hasSize(511));

@@ -25,7 +25,7 @@ class RandomSearchTest {
 
     /** The presets together cover every operation and every property's precondition, so no check is vacuous. */
     @Test
-    void everyOperationAndEveryPremiseIsReachedOverThePresets() {
+    void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
         Coverage all = new Coverage();
         for (Preset preset : Presets.ALL) {
             RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);

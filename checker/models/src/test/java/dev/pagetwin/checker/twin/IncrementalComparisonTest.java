@@ -84,7 +84,7 @@ class IncrementalComparisonTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> countersInOneWalkAreThoseOfTheLedger() {
+    Stream<DynamicTest> singlePassCountsMatchTheAccounting() {
         return Presets.ALL.stream().map(preset -> DynamicTest.dynamicTest(preset.name(), () -> countsAlike(preset)));
     }
 

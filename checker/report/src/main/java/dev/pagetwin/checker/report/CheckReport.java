@@ -160,7 +160,7 @@ public record CheckReport(
         return every ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
     }
 
-    /** The properties whose premise was never met, in catalogue order. */
+    /** The properties whose precondition was never met, in catalogue order. */
     public List<String> neverMet() {
         return neverMet(coverage).toList();
     }

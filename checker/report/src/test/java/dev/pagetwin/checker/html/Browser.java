@@ -195,7 +195,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** The errors that the page reported. */
-    List<String> complaints() {
+    List<String> errors() {
         List<String> all = new ArrayList<>();
         events("Runtime.exceptionThrown").forEach(e -> all.add(e.toString()));
         events("Runtime.consoleAPICalled").forEach(e -> all.add(e.toString()));

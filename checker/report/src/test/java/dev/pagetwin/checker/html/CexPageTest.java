@@ -134,7 +134,7 @@ class CexPageTest {
         JsonObject about = data(page).getAsJsonObject("counterexample");
         assertThat(about.get("title").getAsString()).isEqualTo(HOSTILE);
         assertThat(about.get("why").getAsString()).isEqualTo(HOSTILE);
-        assertThat(about.getAsJsonArray("story")).hasSize(140);
+        assertThat(about.getAsJsonArray("description")).hasSize(140);
         assertThat(bytes(page)).isLessThan(MAX_BYTES);
     }
 

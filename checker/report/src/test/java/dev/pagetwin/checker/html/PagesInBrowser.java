@@ -112,7 +112,7 @@ class PagesInBrowser {
                 .isPositive();
 
         assertThat(browser.requests()).containsOnly(address);
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.errors()).isEmpty();
     }
 
     @Test
@@ -172,7 +172,7 @@ class PagesInBrowser {
                         .isLessThanOrEqualTo(width);
                 browser.picture(pictures().resolve("run-" + run.command() + "-" + width + "-" + scheme + ".png"));
                 assertThat(browser.requests()).containsOnly(address);
-                assertThat(browser.complaints()).isEmpty();
+                assertThat(browser.errors()).isEmpty();
             }
         }
         browser.scheme("light");
@@ -224,7 +224,7 @@ class PagesInBrowser {
         assertThat(browser.eval("document.documentElement.scrollWidth").getAsInt())
                 .isLessThanOrEqualTo(1280);
         assertThat(browser.requests()).containsOnly(address);
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.errors()).isEmpty();
     }
 
     @Test
@@ -252,6 +252,6 @@ class PagesInBrowser {
                 last, paint, millis[millis.length / 2], millis[millis.length - 1], millis.length);
         assertThat(paint).isLessThan(2000);
         assertThat(millis[millis.length / 2]).isLessThan(50);
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.errors()).isEmpty();
     }
 }

@@ -77,7 +77,7 @@ class CheckReportTest {
     }
 
     @Test
-    void whatWasNotReplayedIsSaid() {
+    void reportsSkippedFiles() {
         CheckReport report = report(everything(), Replayed.skipped("not about this design"));
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.sentence()).endsWith("counterexamples not replayed");

@@ -65,7 +65,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         public void at(String what, long done, long all) {
             at = new At(what, done, all);
             if (clock == null) {
-                Thread thread = new Thread(this::report, "meter");
+                Thread thread = new Thread(this::report, "progress");
                 thread.setDaemon(true);
                 thread.start();
                 clock = thread;

@@ -47,7 +47,7 @@ class SandboxTest {
     }
 
     @Test
-    void anAddressOutsideMemoryIsToldWithItsLine() throws Exception {
+    void reportsAnOutOfBoundsAccessWithItsLine() throws Exception {
         Sandbox.Export export = sandbox("int export(int *a)", "{", "\tint b = 1;", "\treturn b + *a;", "}")
                 .export("export");
         assertThatThrownBy(() -> export.call(1 << 30))
@@ -73,7 +73,7 @@ class SandboxTest {
     }
 
     @Test
-    void compileErrorsAreToldAsTheCompilerSaidThem() {
+    void reportsCompileErrorsVerbatim() {
         assertThatThrownBy(() -> sandbox("int call(int a) { return b; }"))
                 .isInstanceOf(SourceException.class)
                 .hasMessageContaining("guest.c:1:26: error: use of undeclared identifier 'b'");

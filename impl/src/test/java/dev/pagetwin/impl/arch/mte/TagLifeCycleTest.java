@@ -280,7 +280,7 @@ class TagLifeCycleTest {
     }
 
     @Test
-    void orphansAreToldInSlotOrder() {
+    void reportsLeakedTagsInSlotOrder() {
         MteSwapTags store = new MteSwapTags() {
             @Override
             public void swapInvalidatePage(int slot) {}

@@ -307,7 +307,7 @@ class TagStorageTest {
     }
 
     @Test
-    void parkedTagsOfAFreePageAreOrphans() {
+    void parkedTagsOfAFreePageAreLeaked() {
         TagStorage storage = storage(PLAIN, Claim.ON_DEMAND, new Frames(PLAIN));
         storage.park(Ids.pfn(3), new byte[] {1, 1});
         List<String> leakedTags = new ArrayList<>();

@@ -167,7 +167,7 @@ class BuiltKernelTest {
     }
 
     @Test
-    void whatIsNotConfiguredIsToldWithWhatItCosts() throws IOException {
+    void reportsMissingConfigOptions() throws IOException {
         Path tree = tree(KernelConfig.enough().replace("CONFIG_KSM=y", "# CONFIG_KSM is not set"));
         assertThat(at(tree).lacks()).containsExactly("SKIP KSM: no CONFIG_KSM");
         tree(KernelConfig.enough().replace("CONFIG_SWAP=y", ""));

@@ -57,7 +57,7 @@ class KernelCacheTest {
     }
 
     @Test
-    void whatIsMissingIsSaidInOneLineWithTheCommandThatGetsIt() throws IOException {
+    void reportsAMissingFileWithItsSetupCommand() throws IOException {
         assertThatThrownBy(() -> cache.kernel("6.12"))
                 .isInstanceOf(SetupException.class)
                 .hasMessage("kernel 6.12: not in " + directory + ", which has none; pagetwin setup gets it");

@@ -103,38 +103,38 @@ final class MailThread {
             if (first.total() <= 1) {
                 takeSingle(pending.remove(0));
             } else {
-                List<Mail> posting = pending.stream()
+                List<Mail> revision = pending.stream()
                         .filter(mail -> mail.subject().inSeriesOf(first))
                         .toList();
-                pending.removeAll(posting);
-                takeNumbered(first, posting);
+                pending.removeAll(revision);
+                takeNumbered(first, revision);
             }
         }
         return List.copyOf(chosen.values());
     }
 
-    /** A whole posting replaces all before it. Some of its patches alone replace those with their numbers. */
-    private void takeNumbered(Subject first, List<Mail> posting) {
+    /** A whole revision replaces all before it. Some of its patches alone replace those with their numbers. */
+    private void takeNumbered(Subject first, List<Mail> revision) {
         boolean whole = IntStream.rangeClosed(1, first.total())
-                        .allMatch(number ->
-                                posting.stream().anyMatch(mail -> mail.subject().number() == number))
+                        .allMatch(number -> revision.stream()
+                                .anyMatch(mail -> mail.subject().number() == number))
                 || mails.stream()
                         .map(Mail::subject)
                         .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
         if (whole || place(mail -> mail.subject().total() == first.total()).isEmpty()) {
             chosen.clear();
         }
-        posting.forEach(mail -> chosen.put(mail.subject().number(), mail));
+        revision.forEach(mail -> chosen.put(mail.subject().number(), mail));
     }
 
     /**
-     * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it, or
-     * else all earlier versions. Any other patch is a follow-up.
+     * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it,
+     * or else all earlier versions. Any other patch is a follow-up.
      */
     private void takeSingle(Mail patch) {
         Subject subject = patch.subject();
         Predicate<Mail> outdated =
-                mail -> subject.posting().follows(mail.subject().posting());
+                mail -> subject.revision().follows(mail.subject().revision());
         Optional<Integer> place = place(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
                 .or(() -> chosen.values().stream()
                         .filter(outdated.and(mail -> patch.distanceFrom(mail) > 0))

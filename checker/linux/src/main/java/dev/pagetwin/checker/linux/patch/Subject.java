@@ -10,21 +10,21 @@ import java.util.regex.Pattern;
  * @param number 0 for a cover letter
  * @param total 0 unless the subject numbers the patch
  */
-record Subject(String text, String title, Posting posting, int number, int total) {
+record Subject(String text, String title, Revision revision, int number, int total) {
     private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
     private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
 
-    /** The tags that tell one posting of a series from another. */
-    record Posting(boolean rfc, int version, boolean resend) {
+    /** The tags that tell one revision of a series from another. */
+    record Revision(boolean rfc, int version, boolean resend) {
         /** Versions start again when an RFC becomes a patch. */
-        boolean follows(Posting earlier) {
+        boolean follows(Revision earlier) {
             return version > earlier.version || (earlier.rfc && !rfc);
         }
     }
 
     static Subject untagged(String name) {
-        return new Subject(name, name, new Posting(false, 1, false), 1, 0);
+        return new Subject(name, name, new Revision(false, 1, false), 1, 0);
     }
 
     static Subject of(String text) {
@@ -36,7 +36,7 @@ record Subject(String text, String title, Posting posting, int number, int total
         return new Subject(
                 text,
                 title,
-                new Posting(
+                new Revision(
                         tags.contains("rfc"),
                         version.find() ? Integer.parseInt(version.group()) : 1,
                         tags.contains("resend")),
@@ -53,6 +53,6 @@ record Subject(String text, String title, Posting posting, int number, int total
     }
 
     boolean inSeriesOf(Subject other) {
-        return total > 0 && total == other.total && posting.equals(other.posting);
+        return total > 0 && total == other.total && revision.equals(other.revision);
     }
 }

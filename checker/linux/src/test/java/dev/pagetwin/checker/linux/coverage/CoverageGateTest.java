@@ -456,7 +456,7 @@ class CoverageGateTest {
     }
 
     @Test
-    void aLargeSeriesIsToldByItsFunctions() throws IOException {
+    void summarisesALargeSeriesByFunction() throws IOException {
         ToyKernel kernel = kernel(IntStream.range(0, 110)
                 .mapToObj(i -> "void f" + i + "(volatile int *p) // {+\n{\n"
                         + ("*p = " + i + (i < 100 ? "; // hot\n" : ";\n")).repeat(97) + "}\n")

@@ -48,7 +48,7 @@ class StacksTest {
     }
 
     @Test
-    void functionsOfOneNameAreToldApartBySizeOrNotAtAll() {
+    void distinguishesSameNamedFunctionsOnlyBySize() {
         assertThat(stacks.withLines(" twin+0x4/0x8\n twin+0x4/0xc\n twin+0x4"))
                 .isEqualTo(" twin+0x4/0x8 mm/b.S:2\n twin+0x4/0xc mm/c.S:2\n twin+0x4");
     }

@@ -90,7 +90,7 @@ class EveryFaultEndsTest {
                     .withOrder(LARGE)
                     .withRegions(List.of(new Region(0, DATA, DATA, TAGS, block, RATIO)));
             twin = new PolicyTwin(bounds, Designs.reference());
-            handler = new Troubled();
+            handler = new FailureInjector();
             twin.must(new Fork(A, B));
             twin.must(new Mmap(A, Va.of(0), STORED, Prot.RW, false));
             twin.must(new Mmap(B, Va.of(0), STORED + TAGS, Prot.RW, false));
@@ -155,8 +155,8 @@ class EveryFaultEndsTest {
         }
 
         /** Follows the pattern. */
-        private class Troubled extends FaultHandler {
-            Troubled() {
+        private class FailureInjector extends FaultHandler {
+            FailureInjector() {
                 super(twin, Case.this::target);
             }
 
@@ -181,7 +181,7 @@ class EveryFaultEndsTest {
         }
 
         /** As v2 did: the entry stays as it is, the access is tried again, and faults again. */
-        private final class Replayed extends Troubled {
+        private final class Replayed extends FailureInjector {
             @Override
             protected End migrateFaultingPage(MmId mm, Va va, Pfn page) {
                 twin.must(new Migrate.Finish(page));

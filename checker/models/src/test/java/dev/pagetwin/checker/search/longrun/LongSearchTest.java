@@ -115,7 +115,7 @@ class LongSearchTest {
             "mmap":{                       | "mmap2":{         | coverage.operations.mmap2: found an unknown name, expected that of an operation
             "mmap":{                       | "mmap":{"odd":3,  | coverage.operations.mmap.odd: found an unknown name, expected that of a result or a rejection reason
             "mmap":{                       | "mmap":{"taken":-3, | coverage.operations.mmap.taken: found -3, expected a number from 0 to 9007199254740991
-            "NoLostTags":                  | "NoLost":         | coverage.premises.NoLost: found an unknown name, expected that of a property
+            "NoLostTags":                  | "NoLost":         | coverage.preconditions.NoLost: found an unknown name, expected that of a property
             "presets":[{                   | "presets":[{{     | found invalid JSON, expected a saved run
             """)
     void aDamagedFileIsRefusedWithTheReason(String was, String is, String message) throws IOException {

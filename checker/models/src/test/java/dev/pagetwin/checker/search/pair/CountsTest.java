@@ -206,7 +206,7 @@ class CountsTest {
     }
 
     @Test
-    void whatAPresetLeavesInIsTakenAndPremisesAreMet() throws IOException {
+    void whatAPresetLeavesInIsTakenAndPreconditionsAreMet() throws IOException {
         ExplorationResult fork = explored("tiny-fork", Designs.reference(), true, Options.defaults());
         assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
         assertThat(fork.taken().get("fork.copy-pte")).isPositive();

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A bug is one overridden seam; and whatever a bug does to the state, the representation check can look at it. */
-class SeamTest {
+/** A bug is one overridden method; and whatever a bug does to the state, the representation check can look at it. */
+class OverriddenPathTest {
     private static final Geometry SMALL = new Geometry(2, 2, 3, 2, 2, 1, 1);
 
     private static final Paths FORGETS_RESTORE = Paths.REFERENCE.with(Unuse.class, k -> new Unuse(k) {

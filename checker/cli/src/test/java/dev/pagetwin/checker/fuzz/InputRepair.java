@@ -8,10 +8,10 @@ import java.util.List;
  * A damaged counterexample whose steps are counted anew, so that more of what a fuzzer makes gets past the parser: a
  * line that was put in or taken out is then another run, and not an error.
  */
-final class Mended {
+final class InputRepair {
     private static final String RULE = "---";
 
-    private Mended() {}
+    private InputRepair() {}
 
     static byte[] of(byte[] input) {
         List<String> lines = new ArrayList<>(List.of(new String(input, StandardCharsets.UTF_8).split("\n", -1)));
