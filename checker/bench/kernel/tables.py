@@ -6,8 +6,7 @@ import sys
 
 HERE = pathlib.Path(__file__).parent
 MARK = '<!-- tables.py writes the rest. -->\n'
-TARGETS = {**dict.fromkeys('memory rmap swapfile mremap madvise migrate mteswap contpte'.split(), 80),
-           **dict.fromkeys('huge_memory shmem userfaultfd'.split(), 65)}
+FILES = 'memory rmap swapfile mremap madvise migrate mteswap contpte huge_memory shmem userfaultfd'.split()
 
 
 def rows(path):
@@ -44,8 +43,8 @@ def fixes(results):
     aimed = by_number(results / 'aimed')
     own = [number for number, row in listed.items() if row[3] == 'yes']
     yield '## Real fixes'
-    yield (f'pagetwin finds **{share(found, listed)}**; the target is 25 %. Of those by which a program loses or misreads its own\n'
-           f'data it finds {share(found, own)}; the target is half. The peers together find {len(peers)}.\n'
+    yield (f'pagetwin finds **{share(found, listed)}**. Of those by which a program loses or misreads its own\n'
+           f'data it finds {share(found, own)}. The peers together find {len(peers)}.\n'
            f'{len(unaimed)} were found with no hint, and {len(found) - len(unaimed)} among the {len(aimed)} at whose lines the search was then aimed.')
     reasons = collections.Counter(needs[number][0].split(';')[0] for number in listed if number not in found)
     yield table(['reason for a miss', 'fixes'], reasons.most_common())
@@ -62,7 +61,7 @@ def mutants(results):
     found, peers = found_in(ran), by_number(results / 'peers-mutants')
     harmful = [number for number, row in listed.items() if row[1] in ('visible', 'leak')]
     sample = [number for number in harmful if int(number) <= 20]
-    yield (f'Of the mutants that a program can see or that leak, pagetwin kills **{share(found, harmful)}**; the target is 90 %.\n'
+    yield (f'Of the mutants that a program can see or that leak, pagetwin kills **{share(found, harmful)}**.\n'
            f'Among the first 20 it kills {share(found, sample)}, and the peers {share(peers, sample)}, failed boots included.')
     yield table(['', 'not killed', 'CPU s', 'class', 'effect'], [
         [number, f'`{mutation}`', ran.get(number, ['not run'])[0], kind, effect]
@@ -79,9 +78,9 @@ def coverage(results):
         totals = [f'{sum(ran for ran, _ in files.values()):,} after {seconds} s' for seconds, files in runs.get(name, {}).items()]
         yield f'Lines of mm that ran, {name}: {"; ".join(totals)}.'
     for seconds, files in list(runs.get('guided', {}).items())[-1:]:
-        yield table(['file', f'% after {seconds} CPU s', 'target after 600'], [
-            [f'`{file}`', 100 * ran // lines, TARGETS[stem]]
-            for file, (ran, lines) in files.items() if (stem := pathlib.Path(file).stem) in TARGETS])
+        yield table(['file', f'% after {seconds} CPU s'], [
+            [f'`{file}`', 100 * ran // lines]
+            for file, (ran, lines) in files.items() if pathlib.Path(file).stem in FILES])
 
 
 if len(sys.argv) != 2:
