@@ -4,42 +4,40 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.Machine;
 import java.util.List;
 
-/** A named property of the events within one step and of the resulting page tables. */
-public interface Monitor {
-    /** Every monitor. */
-    List<Monitor> ALL = List.of(
-            new FlagAfterTags(),
-            new BreakBeforeMake(),
-            new NoStaleTranslation(),
-            new ContpteBlockIsWhole(),
-            new ContpteBlockIsAligned(),
-            new ContpteBlockIsUniform(),
-            new ContpteBlockIsOneFolio(),
-            new CachesAreCleanAtChangeOfUse(),
-            new TagsAreWrittenInStorage(),
-            new NoSleepUnderSpinlock());
-
-    /** The property in one positive sentence. */
-    String sentence();
-
-    /**
-     * The user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there is no
-     * immediate effect.
-     */
-    default String harm() {
-        return "";
+/**
+ * A named property of the events within one step and of the resulting page tables.
+ *
+ * @param sentence the property in one positive sentence
+ * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
+ *     is no immediate effect
+ */
+public record Monitor(String name, String sentence, String harm, Rule rule) {
+    /** Reports every time the precondition held, and whether the property did. */
+    @FunctionalInterface
+    public interface Rule {
+        void judge(Machine before, List<HardwareEvent> events, Checks checks);
     }
 
-    /**
-     * Reports every time the precondition held, and whether the property did.
-     *
-     * @param before the state before the step
-     * @param events what the step did, in order
-     */
-    void judge(Machine before, List<HardwareEvent> events, Checks checks);
+    /** Applies the rule to the events of one step, in order, and the state before it. */
+    public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
+        rule.judge(before, events, checks);
+    }
 
-    /** The name. */
-    default String name() {
-        return getClass().getSimpleName();
+    static Builder named(String name) {
+        return new Builder(name, "", "");
+    }
+
+    record Builder(String name, String sentence, String harm) {
+        Builder says(String text) {
+            return new Builder(name, text, harm);
+        }
+
+        Builder harm(String text) {
+            return new Builder(name, sentence, text);
+        }
+
+        Monitor checkedBy(Rule rule) {
+            return new Monitor(name, sentence, harm, rule);
+        }
     }
 }

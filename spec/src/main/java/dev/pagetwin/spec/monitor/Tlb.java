@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The translations that one walker may have cached: every value of a PTE since its last flush. At the start of a step
- * these match the page tables ({@link NoStaleTranslation}), so only written PTEs are tracked.
+ * these match the page tables ({@code NoStaleTranslation}), so only written PTEs are tracked.
  *
  * <p>A flag update by another walker leaves a device with a stricter translation, which only costs a fault.
  */

@@ -22,7 +22,6 @@ import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.Agent;
-import dev.pagetwin.spec.monitor.FlagAfterTags;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.HardwareEvent.Allocated;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
@@ -38,6 +37,7 @@ import dev.pagetwin.spec.monitor.HardwareEvent.TagsWritten;
 import dev.pagetwin.spec.monitor.HardwareEvent.TagsWrittenWithoutStorage;
 import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Cow;
 import dev.pagetwin.spec.op.Large;
 import dev.pagetwin.spec.op.LazyFree;
@@ -956,7 +956,7 @@ class WitnessTest {
         return sequences().stream()
                 .map(s -> DynamicTest.dynamicTest(s.monitor() + ": " + s.what(), () -> {
                     Checks checks = new Checks();
-                    Monitor monitor = Monitor.ALL.stream()
+                    Monitor monitor = Monitors.ALL.stream()
                             .filter(m -> m.name().equals(s.monitor()))
                             .findFirst()
                             .orElseThrow();
@@ -968,11 +968,10 @@ class WitnessTest {
 
     @Test
     void everyMonitorHasABadAndAGoodSequence() {
-        for (Monitor monitor : Monitor.ALL) {
+        for (Monitor monitor : Monitors.ALL) {
             assertThat(sequences()).anyMatch(s -> s.monitor().equals(monitor.name()) && s.broken() > 0);
             assertThat(sequences()).anyMatch(s -> s.monitor().equals(monitor.name()) && s.broken() == 0);
         }
-        assertThat(new FlagAfterTags().name()).isEqualTo("FlagAfterTags");
     }
 
     // ---- the sentences
@@ -980,7 +979,7 @@ class WitnessTest {
     private static Stream<String> sentences() {
         return Stream.concat(
                 Invariants.ALL.stream().map(Invariant::sentence),
-                Monitor.ALL.stream().map(Monitor::sentence));
+                Monitors.ALL.stream().map(Monitor::sentence));
     }
 
     @Test

@@ -24,7 +24,7 @@ import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -76,7 +76,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     public static Catalog invariants() {
         List<Property> all = Stream.concat(
                         Invariants.ALL.stream().map(i -> new Property(i.name(), "invariant", i.sentence())),
-                        Monitor.ALL.stream().map(m -> new Property(m.name(), "monitor", m.sentence())))
+                        Monitors.ALL.stream().map(m -> new Property(m.name(), "monitor", m.sentence())))
                 .toList();
         return of(all, one -> List.of(one.name() + " (" + one.kind() + ")", one.sentence()), Catalog::json);
     }

@@ -18,7 +18,7 @@ import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Run;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Load;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
@@ -251,7 +251,7 @@ class CommandsTest {
         assertThat(Ran.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
-        assertThat(list("invariants")).hasSize(Invariants.ALL.size() + Monitor.ALL.size());
+        assertThat(list("invariants")).hasSize(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(list("presets")).hasSize(Presets.ALL.size());
         assertThat(Ran.of("list", "bugs").out())
                 .contains(SeededBugs.ALL.stream().map(SeededBug::id).toList());

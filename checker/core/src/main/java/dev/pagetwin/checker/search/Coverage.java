@@ -8,6 +8,7 @@ import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -67,7 +68,7 @@ public final class Coverage implements Observer, Serializable {
         for (Invariant invariant : Invariants.ALL) {
             preconditions.put(invariant.name(), 0L);
         }
-        for (Monitor monitor : Monitor.ALL) {
+        for (Monitor monitor : Monitors.ALL) {
             preconditions.put(monitor.name(), 0L);
         }
     }

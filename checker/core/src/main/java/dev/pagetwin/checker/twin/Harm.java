@@ -7,6 +7,7 @@ import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
@@ -37,7 +38,7 @@ public record Harm(String property, String words) {
                 }
             }
         }
-        for (Monitor monitor : Monitor.ALL) {
+        for (Monitor monitor : Monitors.ALL) {
             if (!monitor.harm().isEmpty()) {
                 Checks checks = new Checks();
                 monitor.judge(before, events, checks);

@@ -8,6 +8,7 @@ import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -21,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Oracle {
     private final long[] invariants = new long[Invariants.ALL.size()];
-    private final long[] monitors = new long[Monitor.ALL.size()];
-    private final boolean[] met = new boolean[Monitor.ALL.size()];
+    private final long[] monitors = new long[Monitors.ALL.size()];
+    private final boolean[] met = new boolean[Monitors.ALL.size()];
     private long monitored;
     private @Nullable ReferenceCounts counted;
     private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
@@ -80,7 +81,7 @@ public final class Oracle {
         }
         BlockChange.count(events, blocks);
         for (int i = 0; i < monitors.length; i++) {
-            Monitor monitor = Monitor.ALL.get(i);
+            Monitor monitor = Monitors.ALL.get(i);
             Checks checks = new Checks();
             monitor.judge(before, events, checks);
             monitors[i] += checks.reached();
@@ -98,12 +99,12 @@ public final class Oracle {
         return invariants[invariant];
     }
 
-    /** How often a monitor's precondition was met, by index in {@link Monitor#ALL}. */
+    /** How often a monitor's precondition was met, by index in {@link Monitors#ALL}. */
     public long monitored(int monitor) {
         return monitors[monitor];
     }
 
-    /** Whether the last events checked met a monitor's precondition, by index in {@link Monitor#ALL}. */
+    /** Whether the last events checked met a monitor's precondition, by index in {@link Monitors#ALL}. */
     public boolean isMet(int monitor) {
         return met[monitor];
     }
@@ -119,7 +120,7 @@ public final class Oracle {
             observer.judged(Invariants.ALL.get(i).name(), invariants[i]);
         }
         for (int i = 0; i < monitors.length; i++) {
-            observer.judged(Monitor.ALL.get(i).name(), monitors[i]);
+            observer.judged(Monitors.ALL.get(i).name(), monitors[i]);
         }
         blocks.forEach(observer::changed);
     }

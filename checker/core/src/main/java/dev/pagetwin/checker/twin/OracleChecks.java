@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.twin;
 
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -86,7 +86,7 @@ public final class OracleChecks {
                     COMPARED.stream().map(c -> new OracleCheck(c.name(), OracleCheck.Kind.COMPARISON, c.sentence())),
                     Invariants.ALL.stream()
                             .map(i -> new OracleCheck(i.name(), OracleCheck.Kind.INVARIANT, i.sentence())),
-                    Monitor.ALL.stream().map(m -> new OracleCheck(m.name(), OracleCheck.Kind.MONITOR, m.sentence())))
+                    Monitors.ALL.stream().map(m -> new OracleCheck(m.name(), OracleCheck.Kind.MONITOR, m.sentence())))
             .flatMap(parts -> parts)
             .toList();
 

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +29,7 @@ class BugCatalogueTest {
     private static List<String> properties() {
         return Stream.concat(
                         Invariants.ALL.stream().map(Invariant::name),
-                        Monitor.ALL.stream().map(Monitor::name))
+                        Monitors.ALL.stream().map(Monitor::name))
                 .toList();
     }
 

@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ public final class Sarif {
         rules.put("Invariant", "Every property holds.");
         rules.put(Locations.STALE, "A committed counterexample reproduces as recorded.");
         Invariants.ALL.forEach(invariant -> rules.put(invariant.name(), invariant.sentence()));
-        Monitor.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
+        Monitors.ALL.forEach(monitor -> rules.put(monitor.name(), monitor.sentence()));
         return rules;
     }
 

@@ -6,6 +6,7 @@ import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -46,8 +47,8 @@ record Marks(String name, String sentence, boolean monitor, List<Mark> marks) {
                     .toList();
             all.add(new Marks(invariant.name(), invariant.sentence(), false, marks));
         }
-        for (int i = 0; i < Monitor.ALL.size(); i++) {
-            Monitor monitor = Monitor.ALL.get(i);
+        for (int i = 0; i < Monitors.ALL.size(); i++) {
+            Monitor monitor = Monitors.ALL.get(i);
             all.add(new Marks(monitor.name(), monitor.sentence(), true, watched(i, monitor.name(), recording)));
         }
         return all;

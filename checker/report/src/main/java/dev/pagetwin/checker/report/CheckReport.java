@@ -8,6 +8,7 @@ import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -188,7 +189,7 @@ public record CheckReport(
     static Stream<String> properties() {
         return Stream.concat(
                 Invariants.ALL.stream().map(Invariant::name),
-                Monitor.ALL.stream().map(Monitor::name));
+                Monitors.ALL.stream().map(Monitor::name));
     }
 
     Coverage.Counts counts(String operation) {

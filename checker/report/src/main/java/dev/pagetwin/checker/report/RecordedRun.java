@@ -9,6 +9,7 @@ import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +63,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     private static Frame frame(Twin twin, int step) {
         Machine spec = twin.machine();
         List<Long> monitored = new ArrayList<>();
-        for (int i = 0; i < Monitor.ALL.size(); i++) {
+        for (int i = 0; i < Monitors.ALL.size(); i++) {
             monitored.add(twin.oracle().monitored(i));
         }
         return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), implOnly(twin, spec), monitored);

@@ -6,7 +6,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.state.Call;
@@ -27,7 +27,7 @@ final class CoverageCounters {
     /** Where each group of counters begins. */
     private static final int MONITORS = Invariants.ALL.size();
 
-    private static final int RACES = MONITORS + Monitor.ALL.size();
+    private static final int RACES = MONITORS + Monitors.ALL.size();
     private static final int REJECTIONS = RACES + races().size();
     private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
 
@@ -53,7 +53,7 @@ final class CoverageCounters {
     private static List<String> names() {
         List<String> names = new ArrayList<>();
         Invariants.ALL.forEach(invariant -> names.add("precondition " + invariant.name()));
-        Monitor.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
+        Monitors.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
         races().forEach(race -> names.add("race " + race));
         for (OpKind kind : Ops.KINDS) {
             for (Rejection reason : Rejection.values()) {

@@ -15,7 +15,7 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
 import java.util.Arrays;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -205,7 +205,7 @@ final class PairExpander implements Expander {
     }
 
     private void monitors(Sink sink) {
-        for (int i = 0; i < Monitor.ALL.size(); i++) {
+        for (int i = 0; i < Monitors.ALL.size(); i++) {
             if (judge.oracle().isMet(i)) {
                 sink.count(CoverageCounters.monitor(i));
             }

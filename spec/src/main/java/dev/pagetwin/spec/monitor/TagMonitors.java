@@ -1,0 +1,84 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.Pfn;
+import java.util.HashSet;
+import java.util.Set;
+
+/** Tags are written before they are declared valid, and only to their own storage. */
+final class TagMonitors {
+    /**
+     * Per page two states, <em>unwritten</em> and <em>written</em>: an allocation makes it unwritten, a write of all
+     * its tags written, and the flag may be set in written alone. Between two steps a page is written if its tags are
+     * locked or valid, so nothing is carried from step to step.
+     */
+    static final Monitor FLAG_AFTER_TAGS = Monitor.named("FlagAfterTags")
+            .says("PG_mte_tagged is set only after the page's tags are written.")
+            .harm("a reader of page {0} may see stale tags before they are initialised")
+            .checkedBy((before, events, checks) -> {
+                Set<Pfn> written = new HashSet<>();
+                before.pages().forEach((page, content) -> {
+                    if (content.tagState() != TagState.UNTAGGED) {
+                        written.add(page);
+                    }
+                });
+                for (HardwareEvent event : events) {
+                    if (event instanceof HardwareEvent.Allocated allocated) {
+                        written.remove(allocated.page());
+                    } else if (event instanceof HardwareEvent.TagsWritten tags) {
+                        written.add(tags.page());
+                    } else if (event instanceof HardwareEvent.FlagSet flag) {
+                        checks.expect(written.contains(flag.page()), flag.page());
+                    }
+                }
+            });
+
+    /**
+     * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. The
+     * invalidation must be in the same step as the switch.
+     */
+    static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = Monitor.named("CachesAreCleanAtChangeOfUse")
+            .says("Caches are invalidated when a tag storage block switches between data and tags.")
+            .harm("stale cache lines of block {0} overwrite its new content")
+            .checkedBy((before, events, checks) -> {
+                Set<HardwareEvent> seen = new HashSet<>();
+                for (HardwareEvent event : events) {
+                    if (event instanceof HardwareEvent.BlockReserved taken) {
+                        checks.expect(seen.contains(new HardwareEvent.DataInvalidated(taken.block())), taken.block());
+                    } else if (event instanceof HardwareEvent.StorageFreed freed) {
+                        checks.expect(seen.contains(new HardwareEvent.TagsInvalidated(freed.page())), freed.page());
+                    }
+                    seen.add(event);
+                }
+            });
+
+    /** Otherwise they land in a frame that may hold unrelated data. */
+    static final Monitor TAGS_ARE_WRITTEN_IN_STORAGE = Monitor.named("TagsAreWrittenInStorage")
+            .says("The tags of a page are written only while storage is reserved for it.")
+            .harm("the tags of page {0} overwrite another page's data")
+            .checkedBy((before, events, checks) -> {
+                for (HardwareEvent event : events) {
+                    if (event instanceof HardwareEvent.TagsWritten written && before.managed()) {
+                        checks.expect(
+                                !events.contains(new HardwareEvent.TagsWrittenWithoutStorage(written.page())),
+                                written.page());
+                    } else if (event instanceof HardwareEvent.TagsWrittenWithoutStorage write) {
+                        checks.expect(false, write.page());
+                    }
+                }
+            });
+
+    /** A reservation of tag storage may have to move data, and so to wait. */
+    static final Monitor NO_SLEEP_UNDER_SPINLOCK = Monitor.named("NoSleepUnderSpinlock")
+            .says("Functions that may sleep are called only outside atomic context.")
+            .harm("tasks that wait for the lock may deadlock")
+            .checkedBy((before, events, checks) -> {
+                for (HardwareEvent event : events) {
+                    if (event instanceof HardwareEvent.MightSleep sleep) {
+                        checks.expect(!sleep.atomic());
+                    }
+                }
+            });
+
+    private TagMonitors() {}
+}
