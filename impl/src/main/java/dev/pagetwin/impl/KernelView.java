@@ -122,10 +122,6 @@ public final class KernelView {
         return PteCodec.prot(k.mms.pte(mm, va));
     }
 
-    public boolean pteTagged(int mm, @VpnNo int va) {
-        return PteCodec.isTagged(k.mms.pte(mm, va));
-    }
-
     /** Whether contpte is enabled, so that a PTE's dirty bit may apply to its whole block. */
     public boolean folds() {
         return k.mms.tables().folds();

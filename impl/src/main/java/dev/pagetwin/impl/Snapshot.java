@@ -1,7 +1,6 @@
 package dev.pagetwin.impl;
 
 import java.util.Arrays;
-import java.util.function.LongConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -19,19 +18,6 @@ public final class Snapshot {
         this.longs = longs;
         this.ints = ints;
         this.bytes = bytes;
-    }
-
-    /** Emits the state word by word in a fixed order, for hashing. */
-    public void forEachWord(LongConsumer words) {
-        for (long word : longs) {
-            words.accept(word);
-        }
-        for (int word : ints) {
-            words.accept(word);
-        }
-        for (byte word : bytes) {
-            words.accept(word);
-        }
     }
 
     // ---- as words

@@ -71,57 +71,9 @@ public record Bounds(
         Region.requireApart(regions, pages);
     }
 
-    /** Bounds with fixed tag storage for every page. */
-    public Bounds(
-            int mms,
-            int vas,
-            int pages,
-            int slots,
-            int granules,
-            int tags,
-            int data,
-            Profile profile,
-            int offsets,
-            int order,
-            int devices,
-            int cont) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, cont, List.of());
-    }
-
-    /** Bounds without contpte. */
-    public Bounds(
-            int mms,
-            int vas,
-            int pages,
-            int slots,
-            int granules,
-            int tags,
-            int data,
-            Profile profile,
-            int offsets,
-            int order,
-            int devices) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, devices, 0);
-    }
-
-    /** With one swap device. */
-    public Bounds(
-            int mms,
-            int vas,
-            int pages,
-            int slots,
-            int granules,
-            int tags,
-            int data,
-            Profile profile,
-            int offsets,
-            int order) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, offsets, order, 1);
-    }
-
-    /** Without a shared file and without large folios. */
+    /** With one swap device, and without a shared file, large folios, contpte or dynamic tag storage. */
     public Bounds(int mms, int vas, int pages, int slots, int granules, int tags, int data, Profile profile) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, 0, 0);
+        this(mms, vas, pages, slots, granules, tags, data, profile, 0, 0, 1, 0, List.of());
     }
 
     private static void check(String name, int value, int most) {

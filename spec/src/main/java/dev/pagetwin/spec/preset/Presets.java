@@ -19,6 +19,19 @@ public final class Presets {
         return any == null || plain.equals(name) ? any : LinuxRelease.held(any, name.substring(plain.length() + 1));
     }
 
+    /**
+     * The preset of a name that is known to be valid.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public static Preset get(String name) {
+        Preset preset = named(name);
+        if (preset == null) {
+            throw new IllegalArgumentException("no preset " + name);
+        }
+        return preset;
+    }
+
     /** The presets that a name means: itself, or all members of a family. */
     public static List<Preset> family(String name) {
         Preset exact = named(name);

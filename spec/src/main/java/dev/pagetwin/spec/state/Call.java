@@ -11,7 +11,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public sealed interface Call {
     /** Whether {@code mmap_lock} is held for writing, so that swapoff cannot walk the address space. */
-    boolean writeLocked();
+    default boolean writeLocked() {
+        return false;
+    }
 
     /** Whether the call holds this PTE's page table lock, which blocks changes and accesses. */
     default boolean ptesLocked(Va page) {
@@ -119,11 +121,6 @@ public sealed interface Call {
         }
 
         @Override
-        public boolean writeLocked() {
-            return false;
-        }
-
-        @Override
         public int references(Pfn page) {
             return (from.equals(page) ? 1 : 0) + (to.equals(page) ? 1 : 0);
         }
@@ -131,10 +128,6 @@ public sealed interface Call {
 
     /** A tracer that has written a tag of a page, on which it holds a reference, and not marked it dirty yet. */
     record Poking(Pfn page) implements Call {
-        @Override
-        public boolean writeLocked() {
-            return false;
-        }
 
         @Override
         public int references(Pfn held) {
@@ -149,10 +142,6 @@ public sealed interface Call {
      * @param tries how often reserving that block has failed because its data could not be migrated
      */
     record Reserving(Va va, Pfn page, Pfn next, int tries) implements Call {
-        @Override
-        public boolean writeLocked() {
-            return false;
-        }
 
         @Override
         public int references(Pfn held) {
@@ -176,11 +165,6 @@ public sealed interface Call {
         }
 
         @Override
-        public boolean writeLocked() {
-            return false;
-        }
-
-        @Override
         public int references(Pfn held) {
             return Objects.equals(held, page) ? 1 : 0;
         }
@@ -193,10 +177,6 @@ public sealed interface Call {
      * @param page the page that is about to be mapped, with a reference
      */
     record Installing(Va va, SlotId slot, Pfn page) implements Call {
-        @Override
-        public boolean writeLocked() {
-            return false;
-        }
 
         @Override
         public boolean ptesLocked(Va at) {

@@ -60,10 +60,7 @@ public final class Hunt {
 
     /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
     public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
-        Preset preset = Presets.named(bug.preset());
-        if (preset == null) {
-            throw new IllegalStateException(bug.id() + " names no preset: " + bug.preset());
-        }
+        Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
         RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
         return caught(bug, compare, preset, search.coverage().steps(), found);

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.shrink;
 
-import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
@@ -11,11 +10,6 @@ import java.util.List;
  */
 public final class Minimiser {
     private Minimiser() {}
-
-    /** Shrinks while preserving the target's failure class and first violated property. */
-    public static MinimisedRun minimise(Bounds bounds, List<Op> ops, Divergence target, Trial trial, Budget budget) {
-        return minimise(bounds, ops, FailureIdentity.of(target), trial, budget);
-    }
 
     /**
      * Shrinks while preserving the given failure.

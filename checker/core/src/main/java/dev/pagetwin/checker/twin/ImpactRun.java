@@ -165,11 +165,6 @@ public final class ImpactRun {
                 || call instanceof Call.Protecting;
     }
 
-    /** The implementation's state, with the values that user space last stored. */
-    public Machine machine() {
-        return machine;
-    }
-
     /** The user-visible effect of the last step, or null. */
     public @Nullable Harm harm() {
         return harm;

@@ -31,10 +31,7 @@ record BugTrace(
         @Nullable Divergence named) {
     /** @throws IllegalArgumentException if the trace passes with all checks on, or its preset is unknown */
     static BugTrace of(SeededBug bug, Counterexample cex) {
-        Preset preset = Presets.named(cex.preset());
-        if (preset == null) {
-            throw new IllegalArgumentException(cex.id() + ": no preset " + cex.preset());
-        }
+        Preset preset = Presets.get(cex.preset());
         Preset fitting = preset.withBounds(cex.bounds());
         Divergence whole = run(Ablation.NOTHING, bug, fitting, cex.ops());
         if (whole == null) {

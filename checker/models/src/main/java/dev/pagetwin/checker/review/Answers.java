@@ -6,6 +6,7 @@ import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
+import dev.pagetwin.checker.search.pair.PairModelSource;
 import dev.pagetwin.checker.search.pair.Question;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.twin.Compare;
@@ -91,22 +92,11 @@ public final class Answers {
     /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
     private Answer hunted(SeededBug hole) {
         Hunt.Detected caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
-        return new Answer(hole.design(), preset(hole.preset()), caught.steps(), false, caught.counterexample());
-    }
-
-    private static Preset preset(String name) {
-        Preset preset = Presets.named(name);
-        if (preset == null) {
-            throw new IllegalStateException("no preset " + name);
-        }
-        return preset;
+        return new Answer(hole.design(), Presets.get(hole.preset()), caught.steps(), false, caught.counterexample());
     }
 
     private static Question question(Design design, String name) {
-        Preset preset = preset(name);
-        Preset fitting = preset.withBounds(
-                preset.bounds().withProfile(design.profile(preset.bounds().profile())));
-        return Question.all(fitting, design, design.savesTagsBySlot());
+        return Question.all(PairModelSource.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
     private Answer answer(Question question, @Nullable SeededBug hole) {

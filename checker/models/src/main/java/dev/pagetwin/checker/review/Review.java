@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.review;
 
+import static dev.pagetwin.checker.review.Concern.posted;
+
 import dev.pagetwin.checker.bug.SeededBugs;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.AdiDesign;
@@ -30,62 +32,26 @@ public record Review(
             List.of(AdiDesign.CHECK_FIRST),
             List.of(AdiDesign.REPAIRED, Designs.reference()),
             List.of(
-                    withheld(
-                            "Saving tags fails: is the swap count restored?",
-                            "adi-swap-count",
-                            AdiDesign.POSTED,
-                            "tiny-adi",
-                            Compare.STATE,
-                            "SwapCountMatchesEntries"),
+                    new Withheld("Saving tags fails: is the swap count restored?", "adi-swap-count")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
                     concern("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
-                    withheld(
-                            "swapoff maps the page (unuse_pte): are the tags back?",
-                            "adi-swapoff",
-                            AdiDesign.POSTED,
-                            "tiny-adi",
-                            Compare.STATE,
-                            "ProgramReadsItsTags"),
-                    withheld(
-                            "A fault maps the page: are tags restored first?",
-                            "adi-fault",
-                            AdiDesign.POSTED,
-                            "tiny-adi-mremap",
-                            Compare.STATE,
-                            "FlagAfterTags"),
+                    new Withheld("swapoff maps the page (unuse_pte): are the tags back?", "adi-swapoff")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
+                    new Withheld("A fault maps the page: are tags restored first?", "adi-fault")
+                            .in(AdiDesign.POSTED, "tiny-adi-mremap", Compare.STATE, "FlagAfterTags"),
                     concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
                     concern("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
-                    withheld(
-                            "mremap moves the swap entry: do its tags follow?",
-                            "adi-mremap",
-                            AdiDesign.POSTED,
-                            "tiny-adi-mremap",
-                            Compare.STATE,
-                            "NoLostTags"),
-                    withheld(
-                            "mprotect: does a program see only its own tags?",
-                            "adi-mprotect",
-                            AdiDesign.POSTED,
-                            "tiny-adi-protect",
-                            Compare.RESULTS,
-                            "ProgramReadsItsTags"),
-                    withheld(
-                            "fork copies the swap entry: does the child get tags?",
-                            "adi-fork",
-                            AdiDesign.POSTED,
-                            "tiny-adi",
-                            Compare.STATE,
-                            "NoLostTags"),
-                    withheld(
-                            "shmem is swapped out: are its tags saved?",
-                            "adi-shmem",
-                            AdiDesign.POSTED,
-                            "tiny-adi-shmem",
-                            Compare.STATE,
-                            "NoLostTags"),
+                    new Withheld("mremap moves the swap entry: do its tags follow?", "adi-mremap")
+                            .in(AdiDesign.POSTED, "tiny-adi-mremap", Compare.STATE, "NoLostTags"),
+                    new Withheld("mprotect: does a program see only its own tags?", "adi-mprotect")
+                            .in(AdiDesign.POSTED, "tiny-adi-protect", Compare.RESULTS, "ProgramReadsItsTags"),
+                    new Withheld("fork copies the swap entry: does the child get tags?", "adi-fork")
+                            .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
+                    new Withheld("shmem is swapped out: are its tags saved?", "adi-shmem")
+                            .in(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
                     concern("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
-                    Concern.posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
-                    Concern.posted(
-                            "A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
+                    posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
+                    posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
     private static final Review MTE_2020 = new Review(
             "mte-2020",
@@ -94,13 +60,8 @@ public record Review(
             List.of(),
             List.of(Designs.reference()),
             List.of(
-                    withheld(
-                            "Is PG_mte_tagged set before the tags are written?",
-                            "mte-2020-flag",
-                            Mte2020Design.POSTED,
-                            "tiny-swap",
-                            Compare.STATE,
-                            "FlagAfterTags"),
+                    new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
+                            .in(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
                     concern("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
                     concern("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
                     concern("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
@@ -121,47 +82,47 @@ public record Review(
             List.of(),
             List.of(ContpteDesign.MERGED, Designs.reference()),
             List.of(
-                    Concern.posted(
+                    posted(
                             "Partial MADV_DONTNEED: is the block unfolded?",
                             "ContpteBlockIsWhole",
                             "tiny-contpte-dontneed"),
-                    Concern.posted(
+                    posted(
                             "mprotect splits the VMA in a block: still valid?",
                             "ContpteBlockIsUniform",
                             "tiny-contpte-mprotect"),
-                    Concern.posted(
+                    posted(
                             "munmap splits the VMA in a block: still valid?",
                             "ContpteBlockIsWhole",
                             "tiny-contpte-blocks"),
-                    Concern.posted(
+                    posted(
                             "mlock splits the VMA in a block: may it stay contpte?",
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-mlock"),
-                    Concern.posted(
+                    posted(
                             "try_to_unmap_one clears one PTE: are the rest valid?",
                             "ContpteBlockIsWhole",
                             "tiny-contpte-swap"),
-                    Concern.posted(
+                    posted(
                             "mremap to another alignment: is CONT left behind?",
                             "ContpteBlockIsAligned",
                             "tiny-contpte"),
-                    Concern.posted(
+                    posted(
                             "mremap to a congruent address: is it folded again?",
                             "ContpteBlockIsAligned",
                             "tiny-contpte-remap"),
-                    Concern.posted(
+                    posted(
                             "PTEs are remapped one by one: folded when all match?",
                             "ContpteBlockIsUniform",
                             "tiny-contpte-swap"),
-                    Concern.posted(
+                    posted(
                             "The folio migrates: is the new mapping contpte?",
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-migrate"),
-                    Concern.posted(
+                    posted(
                             "The folio is split: do its PTEs stay unfolded?",
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-migrate"),
-                    Concern.posted(
+                    posted(
                             "MADV_FREE of a folio: is only that folio cleaned?",
                             SeededBug.AGREEMENT,
                             "tiny-contpte-dontneed"),
@@ -174,22 +135,18 @@ public record Review(
                             "ContpteBlockIsOneFolio",
                             "tiny-contpte-fork"),
                     concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
-                    withheld(
-                            "Is every device fault resolved?",
-                            "contpte-v2-device",
-                            ContpteDesign.V2,
-                            "tiny-contpte-four",
-                            Compare.STATE,
-                            SeededBug.AGREEMENT),
+                    new Withheld("Is every device fault resolved?", "contpte-v2-device")
+                            .in(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),
                     concern("Flags are set in a block, as in v1: is it flushed?", "flags-forget-flush")));
 
     /** All available reviews. */
     public static final List<Review> ALL = List.of(ADI, MTE_2020, CONTPTE);
 
     /** A bug that a released kernel shares and whose steps may not be committed: see counterexamples/README.md. */
-    private static Concern withheld(
-            String question, String id, Design design, String preset, Compare compare, String property) {
-        return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
+    private record Withheld(String question, String id) {
+        Concern in(Design design, String preset, Compare compare, String property) {
+            return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
+        }
     }
 
     private static Concern concern(String question, String bug) {

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.search.pair.Exploration;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
+import dev.pagetwin.checker.search.pair.PairModelSource;
 import dev.pagetwin.checker.search.pair.Question;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
@@ -156,8 +157,7 @@ public abstract class LockstepContract {
         if (preset == null) {
             throw new AssertionError("found preset " + name + ", expected one from pagetwin list presets");
         }
-        return preset.withBounds(
-                preset.bounds().withProfile(made.profile(preset.bounds().profile())));
+        return PairModelSource.fitting(preset, made);
     }
 
     /** Writes the counterexample file and HTML report, and returns an error that describes the failure. */

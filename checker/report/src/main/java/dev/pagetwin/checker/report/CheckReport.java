@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -130,17 +129,12 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>(untested);
         List<String> never = neverReached();
         if (!never.isEmpty()) {
-            reasons.add("not covered within the budget: " + some(never));
+            reasons.add("not covered within the budget: " + Phrases.first(NAMED, never));
         }
         if (!replayed.uncaught().isEmpty()) {
-            reasons.add("bugs without a counterexample: " + some(replayed.uncaught()));
+            reasons.add("bugs without a counterexample: " + Phrases.first(NAMED, replayed.uncaught()));
         }
         return String.join("; ", reasons);
-    }
-
-    private static String some(List<String> names) {
-        String more = names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "";
-        return names.stream().limit(NAMED).collect(Collectors.joining(", ")) + more;
     }
 
     /**

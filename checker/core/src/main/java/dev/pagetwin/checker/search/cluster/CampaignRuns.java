@@ -40,10 +40,7 @@ record CampaignRuns(DesignName design, List<String> presets, long seed, int[] pl
     }
 
     static RandomSearch search(String preset, Design design) {
-        Preset named = Presets.named(preset);
-        if (named == null) {
-            throw new IllegalArgumentException("no preset " + preset);
-        }
+        Preset named = Presets.get(preset);
         return new RandomSearch(PairModelSource.fitting(named, design), design, Compare.STATE);
     }
 

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.twin.Compare;
-import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.Serializable;
 import java.util.Arrays;
@@ -29,18 +28,10 @@ record HuntRuns(String bug, Compare compare, long seed, long from, long to) impl
         private static final long serialVersionUID = 1L;
     }
 
-    static Preset preset(SeededBug bug) {
-        Preset preset = Presets.named(bug.preset());
-        if (preset == null) {
-            throw new IllegalStateException(bug.id() + " names no preset: " + bug.preset());
-        }
-        return preset;
-    }
-
     @Override
     public Result run() {
         SeededBug wanted = DesignName.named(bug);
-        RandomSearch search = new RandomSearch(preset(wanted), wanted.design(), compare);
+        RandomSearch search = new RandomSearch(Presets.get(wanted.preset()), wanted.design(), compare);
         search.skipTo(from);
         int[] steps = new int[(int) (to - from)];
         for (int i = 0; i < steps.length; i++) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ public final class ShardedHunt {
      * Tests the seeded bug's preset for up to {@code most} steps, and locally shrinks the first run that reproduces it.
      */
     public Hunt.Detected bug(SeededBug bug, Compare compare, long most, Progress progress) throws IOException {
-        Preset preset = HuntRuns.preset(bug);
+        Preset preset = Presets.get(bug.preset());
         long steps = 0;
         long next = 0;
         int runs = FIRST_RUNS;

@@ -34,10 +34,7 @@ public record PairModelSource(
 
     /** Resolves the names into search parameters. */
     public Question question() {
-        Preset named = Presets.named(preset);
-        if (named == null) {
-            throw new IllegalArgumentException("no preset " + preset);
-        }
+        Preset named = Presets.get(preset);
         DesignName wanted = design;
         Question all = new Question(
                 fitting(named, fits.design()), wanted == null ? null : wanted.design(), symmetry, depth, any -> true);

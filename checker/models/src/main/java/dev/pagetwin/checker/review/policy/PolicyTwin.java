@@ -138,11 +138,6 @@ public final class PolicyTwin {
             return share(data);
         }
 
-        /** The average fraction of tag storage that held tags. */
-        public double tags() {
-            return share(tags);
-        }
-
         /** The average fraction of tag storage that held neither tags nor data. */
         public double idle() {
             return share(all - data - tags);
