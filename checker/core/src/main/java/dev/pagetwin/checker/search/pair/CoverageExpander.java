@@ -52,10 +52,10 @@ final class CoverageExpander implements Expander {
     @Override
     public void expand(Sink sink) {
         spec.expand(sink);
-        if (spec.depth() == depth) {
+        if (spec.depth == depth) {
             return;
         }
-        Machine m = spec.machine();
+        Machine m = spec.machine;
         for (int i = 0; i < inFlight.length; i++) {
             inFlight[i] = InFlight.ALL.get(i).test().test(m);
         }

@@ -20,13 +20,11 @@ public final class CoverageModel implements Model {
     private final PairModel model;
     private final Question question;
     private final ActionTable moves;
-    private final boolean exact;
 
     private CoverageModel(Question question) {
         this.question = question;
         this.model = new PairModel(question);
         this.moves = new ActionTable(question.preset());
-        this.exact = model.keys() == Keys.EXACT;
     }
 
     /**
@@ -87,7 +85,6 @@ public final class CoverageModel implements Model {
 
     @Override
     public Expander expander() {
-        return new CoverageExpander(
-                new SpecExpander(question, moves, exact, new CheckedStateCache(1 << 16)), question, moves);
+        return new CoverageExpander(new SpecExpander(question, moves, new CheckedStateCache(1 << 16)), question, moves);
     }
 }

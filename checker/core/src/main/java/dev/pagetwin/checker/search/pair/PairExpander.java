@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.search.pair;
 
-import dev.pagetwin.checker.engine.Expander;
 import dev.pagetwin.checker.engine.Fingerprint;
 import dev.pagetwin.checker.engine.Sink;
 import dev.pagetwin.checker.twin.Compare;
@@ -17,8 +16,6 @@ import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.Arrays;
-import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Expands combined states of the specification and an implementation. A state encodes its depth (if limited), the
@@ -27,26 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Both sides agree in every loaded state, so comparing after each step suffices. Operations that the specification
  * rejects run on the implementation as one batch, followed by a single check that nothing changed.
  */
-final class PairExpander implements Expander {
-    private final Question question;
-    private final ActionTable moves;
-    private final MachineCodec codec;
-    private final @Nullable Canonicalizer canon;
+final class PairExpander extends MachineExpander {
     private final Kernel kernel;
     private final StepChecker judge;
     private final Snapshot boot;
-    private final CoverageCounters coverageCounts = new CoverageCounters();
-    private final Fingerprint key = new Fingerprint();
-    private final Fingerprint print = new Fingerprint();
-    private final CheckedStateCache judged;
-    private final Bits bits = new Bits();
-    private final Bits read = new Bits();
     private final int[] possible;
     private final int recordWords;
     private long[] words = new long[64];
-    private Machine machine;
     private Snapshot snapshot;
-    private int depth;
 
     /** Whether the kernel may have left the loaded state. */
     private boolean moved;
@@ -55,18 +40,13 @@ final class PairExpander implements Expander {
     private boolean stuck;
 
     PairExpander(Question question, ActionTable moves, Design design, CheckedStateCache judged) {
+        super(question, moves, judged);
         Bounds bounds = question.preset().bounds();
-        this.question = question;
-        this.judged = judged;
-        this.moves = moves;
-        this.codec = new MachineCodec(bounds);
-        this.canon = question.symmetry() ? new Canonicalizer(bounds, codec) : null;
         this.kernel = design.boot(bounds);
         this.judge = new StepChecker(kernel, Window.whole(bounds));
         this.boot = kernel.snapshot();
         this.possible = new int[moves.size()];
         this.recordWords = 1 + (bounds.granules() + 15) / 16;
-        this.machine = Machine.boot(bounds);
         this.snapshot = boot;
     }
 
@@ -78,43 +58,16 @@ final class PairExpander implements Expander {
     }
 
     @Override
-    public boolean reads(long[] from, int start, int length) {
-        int head = head();
-        if (length <= head || (head == 1 && (from[start] < 0 || from[start] > question.depth()))) {
-            return false;
-        }
-        try {
-            load(from, start, length);
-            bits.clear();
-            codec.put(machine, bits);
-            boolean canonical =
-                    Arrays.equals(from, start + head, start + head + read.wordsRead(), bits.array(), 0, bits.words());
-            return canonical && kernel.isAt(snapshot) && judge.isConsistent(machine);
-        } catch (RuntimeException e) {
-            // A corrupt snapshot has dangling indices, which can cause any exception.
-            return false;
-        }
+    boolean isValid(int restWords) {
+        return kernel.isAt(snapshot) && judge.isConsistent(machine);
     }
 
     @Override
     public void load(long[] from, int start, int length) {
-        int head = head();
-        depth = head == 0 ? 0 : (int) from[start];
-        read.load(from, start + head, length - head);
-        machine = codec.get(read);
-        int used = head + read.wordsRead();
+        super.load(from, start, length);
+        int used = loadedWords();
         snapshot = boot.unpacked(from, start + used, length - used);
         kernel.restore(snapshot);
-    }
-
-    private int head() {
-        return question.depth() == Question.ANY ? 0 : 1;
-    }
-
-    @Override
-    public @Nullable String violation() {
-        List<String> broken = coverageCounts.judge(machine);
-        return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
     @Override
@@ -234,7 +187,7 @@ final class PairExpander implements Expander {
         if (length < 0) {
             return false;
         }
-        print.of(words, head(), length - head());
+        print.of(words, head, length - head);
         boolean known = judged.has(print);
         // A mismatch at boot is reported by the first step.
         if (depth >= 0 && !(known ? judge.isCounted() : judge.isConsistent(after))) {
@@ -242,7 +195,7 @@ final class PairExpander implements Expander {
         }
         if (!known) {
             if (canon != null) {
-                Bits code = canon.code(bits.array(), head(), bits.words() - head(), hiddenState(state));
+                Bits code = canon.code(bits.array(), head, bits.words() - head, hiddenState(state));
                 key.of(code.array(), 0, code.words());
             }
             Fingerprint its = canon == null ? print : key;
@@ -254,12 +207,7 @@ final class PairExpander implements Expander {
 
     /** Encodes the state; returns its length in words, or -1 if an implementation counter overflows the encoding. */
     private int encode(Machine after, Snapshot state) {
-        bits.clear();
-        if (head() == 1) {
-            bits.put(depth + 1, 32);
-            bits.put(0, 32);
-        }
-        codec.put(after, bits);
+        encode(after);
         int own = bits.words();
         int length = own + state.packedWords();
         words = words.length < length ? Arrays.copyOf(words, 2 * length) : words;

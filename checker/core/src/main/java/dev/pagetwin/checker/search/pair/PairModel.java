@@ -17,7 +17,6 @@ public final class PairModel implements Model {
 
     private final Question question;
     private final ActionTable moves;
-    private final boolean exact;
     private final CheckedStateCache judged;
 
     /** @throws IllegalArgumentException if the preset has too many operations */
@@ -30,8 +29,6 @@ public final class PairModel implements Model {
         this.judged = new CheckedStateCache(judged);
         this.question = question;
         this.moves = new ActionTable(question.preset());
-        boolean fits = new MachineCodec(question.preset().bounds()).mostBits() <= Bits.WORD;
-        this.exact = question.design() == null && fits;
     }
 
     @Override
@@ -55,24 +52,18 @@ public final class PairModel implements Model {
 
     @Override
     public Keys keys() {
-        return exact ? Keys.EXACT : Keys.FINGERPRINT;
+        return Keys.FINGERPRINT;
     }
 
     @Override
     public int payloadWords() {
-        if (!exact) {
-            return VARIABLE;
-        }
-        if (question.depth() != Question.ANY) {
-            return 2;
-        }
-        return question.symmetry() ? 1 : 0;
+        return VARIABLE;
     }
 
     @Override
     public Expander expander() {
         return question.design() == null
-                ? new SpecExpander(question, moves, exact, judged.forAnotherWorker())
+                ? new SpecExpander(question, moves, judged.forAnotherWorker())
                 : new PairExpander(question, moves, question.design(), judged.forAnotherWorker());
     }
 
