@@ -159,10 +159,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     private static JsonObject json(Design design) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", design.name());
-        json.addProperty("sentence", Designs.sentence(design));
-        return json;
+        return Json.object("name", design.name(), "sentence", Designs.sentence(design));
     }
 
     private static JsonObject json(SeededBug bug) {
@@ -179,11 +176,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     private static JsonObject json(Property property) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", property.name());
-        json.addProperty("kind", property.kind());
-        json.addProperty("sentence", property.sentence());
-        return json;
+        return Json.object("name", property.name(), "kind", property.kind(), "sentence", property.sentence());
     }
 
     private static JsonObject json(OpKind kind, Bounds bounds) {

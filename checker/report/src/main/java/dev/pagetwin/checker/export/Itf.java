@@ -124,16 +124,11 @@ public final class Itf {
         }
 
         private static JsonObject single(String name, JsonElement value) {
-            JsonObject json = new JsonObject();
-            json.add(name, value);
-            return json;
+            return Json.object(name, value);
         }
 
         private static JsonObject variant(String tag, JsonElement value) {
-            JsonObject json = new JsonObject();
-            json.addProperty("tag", tag);
-            json.add("value", value);
-            return json;
+            return Json.object("tag", tag, "value", value);
         }
     }
 }

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.export;
 
+import static dev.pagetwin.checker.report.Json.object;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.report.Json;
@@ -11,7 +13,6 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,25 +32,13 @@ public final class Sarif {
         Map<String, String> rules = rules();
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
-        JsonObject driver = new JsonObject();
-        driver.addProperty("name", "pagetwin");
-        driver.add("rules", Json.array(ids, id -> rule(id, rules.getOrDefault(id, ""))));
-        JsonObject tool = new JsonObject();
-        tool.add("driver", driver);
+        JsonArray described = Json.array(ids, id -> rule(id, rules.getOrDefault(id, "")));
         JsonObject run = new JsonObject();
-        run.add("tool", tool);
-        JsonObject about = new JsonObject();
-        about.addProperty("id", command.replace(' ', '/') + "/");
-        run.add("automationDetails", about);
+        run.add("tool", object("driver", object("name", "pagetwin", "rules", described)));
+        run.add("automationDetails", object("id", command.replace(' ', '/') + "/"));
         run.addProperty("columnKind", "unicodeCodePoints");
         run.add("results", Json.array(findings, finding -> result(finding, ids.indexOf(ruleId(finding)))));
-        JsonObject json = new JsonObject();
-        json.addProperty("$schema", SCHEMA);
-        json.addProperty("version", "2.1.0");
-        JsonArray runs = new JsonArray();
-        runs.add(run);
-        json.add("runs", runs);
-        return json;
+        return object("$schema", SCHEMA, "version", "2.1.0", "runs", List.of(run));
     }
 
     private static Map<String, String> rules() {
@@ -65,20 +54,12 @@ public final class Sarif {
     }
 
     private static JsonObject rule(String id, String sentence) {
-        JsonObject json = new JsonObject();
-        json.addProperty("id", id);
-        json.addProperty("name", id);
-        json.add("shortDescription", text(sentence));
-        JsonObject level = new JsonObject();
-        level.addProperty("level", "error");
-        json.add("defaultConfiguration", level);
-        return json;
+        JsonObject level = object("level", "error");
+        return object("id", id, "name", id, "shortDescription", text(sentence), "defaultConfiguration", level);
     }
 
     private static JsonObject text(String text) {
-        JsonObject json = new JsonObject();
-        json.addProperty("text", text);
-        return json;
+        return object("text", text);
     }
 
     private static JsonObject result(TestResult finding, int rule) {
@@ -106,15 +87,8 @@ public final class Sarif {
     }
 
     private static JsonObject location(String file, int line, String message) {
-        JsonObject artifact = new JsonObject();
-        artifact.addProperty("uri", uri(file));
-        JsonObject region = new JsonObject();
-        region.addProperty("startLine", line);
-        JsonObject physical = new JsonObject();
-        physical.add("artifactLocation", artifact);
-        physical.add("region", region);
-        JsonObject json = new JsonObject();
-        json.add("physicalLocation", physical);
+        JsonObject physical = object("artifactLocation", object("uri", uri(file)), "region", object("startLine", line));
+        JsonObject json = object("physicalLocation", physical);
         if (!message.isEmpty()) {
             json.add("message", text(message));
         }
@@ -143,29 +117,17 @@ public final class Sarif {
     private static JsonObject fingerprint(String what) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(what.getBytes(StandardCharsets.UTF_8));
-            JsonObject json = new JsonObject();
-            json.addProperty("signature/v1", HexFormat.of().formatHex(digest));
-            return json;
+            return object("signature/v1", HexFormat.of().formatHex(digest));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }
     }
 
     private static JsonArray flow(TestResult.Location where) {
-        List<JsonObject> steps = new ArrayList<>();
-        for (TestResult.Step step : where.trace()) {
-            JsonObject json = new JsonObject();
-            json.add("location", location(where.file(), step.line(), step.text()));
-            steps.add(json);
-        }
-        JsonObject thread = new JsonObject();
-        thread.add("locations", Json.array(steps, step -> step));
-        JsonObject flow = new JsonObject();
-        JsonArray threads = new JsonArray();
-        threads.add(thread);
-        flow.add("threadFlows", threads);
+        JsonArray steps =
+                Json.array(where.trace(), step -> object("location", location(where.file(), step.line(), step.text())));
         JsonArray flows = new JsonArray();
-        flows.add(flow);
+        flows.add(object("threadFlows", List.of(object("locations", steps))));
         return flows;
     }
 }

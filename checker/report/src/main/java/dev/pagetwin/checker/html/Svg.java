@@ -43,67 +43,41 @@ public final class Svg {
 
     /** A rectangle with a tooltip, unless {@code title} is empty. */
     public Svg rect(String style, double x, double y, double width, double height, String title) {
-        return element(
-                "rect",
-                title,
-                "class",
-                style,
-                "x",
-                number(x),
-                "y",
-                number(y),
-                "width",
-                number(width),
-                "height",
-                number(height));
+        return element("rect", style, title, rectangle(x, y, width, height));
     }
 
     /** A rectangle with round corners. */
     public Svg box(String style, double x, double y, double width, double height, String title) {
-        return element(
-                "rect",
-                title,
-                "class",
-                style,
-                "x",
-                number(x),
-                "y",
-                number(y),
-                "width",
-                number(width),
-                "height",
-                number(height),
-                "rx",
-                "5");
+        return element("rect", style, title, rectangle(x, y, width, height), new String[] {"rx", "5"});
+    }
+
+    private static String[] rectangle(double x, double y, double width, double height) {
+        return new String[] {"x", number(x), "y", number(y), "width", number(width), "height", number(height)};
     }
 
     public Svg line(String style, double x1, double y1, double x2, double y2) {
-        return element(
-                "path",
-                "",
-                "class",
-                style,
-                "d",
-                "M" + number(x1) + " " + number(y1) + "L" + number(x2) + " " + number(y2));
+        return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));
     }
 
     /** Points, as {@code x, y}, with straight lines between them. */
     public Svg polyline(String style, List<double[]> points) {
         String all = points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
-        return element("polyline", "", "class", style, "points", all);
+        return element("polyline", style, "", new String[] {"points", all});
     }
 
     /** A curve that leaves and arrives horizontally. */
     public Svg curve(String style, double x1, double y1, double x2, double y2) {
         double middle = (x1 + x2) / 2;
-        return element(
-                "path",
-                "",
-                "class",
-                style,
-                "d",
-                "M" + number(x1) + " " + number(y1) + "C" + number(middle) + " " + number(y1) + " " + number(middle)
-                        + " " + number(y2) + " " + number(x2) + " " + number(y2));
+        return path(
+                style, "M" + point(x1, y1) + "C" + point(middle, y1) + " " + point(middle, y2) + " " + point(x2, y2));
+    }
+
+    private static String point(double x, double y) {
+        return number(x) + " " + number(y);
+    }
+
+    private Svg path(String style, String commands) {
+        return element("path", style, "", new String[] {"d", commands});
     }
 
     /** Text anchored at x by {@code start}, {@code middle} or {@code end}. */
@@ -119,10 +93,13 @@ public final class Svg {
         }
     }
 
-    private Svg element(String name, String title, String... pairs) {
+    private Svg element(String name, String style, String title, String[]... attributes) {
         try {
             out.writeStartElement(name);
-            attributes(pairs);
+            attributes("class", style);
+            for (String[] pairs : attributes) {
+                attributes(pairs);
+            }
             if (!title.isEmpty()) {
                 out.writeStartElement("title");
                 out.writeCharacters(Text.visible(title));

@@ -40,9 +40,6 @@ public final class CexJson {
     }
 
     private static JsonObject step(Counterexample.Step step) {
-        JsonObject json = new JsonObject();
-        json.addProperty("op", OpText.of(step.op()));
-        json.addProperty("result", step.result().text());
-        return json;
+        return Json.object("op", OpText.of(step.op()), "result", step.result().text());
     }
 }

@@ -42,11 +42,7 @@ public final class CheckJson {
     }
 
     private static JsonObject preset(CheckReport.PresetRow row) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", row.name());
-        json.addProperty("steps", row.steps());
-        json.addProperty("runs", row.runs());
-        return json;
+        return Json.object("name", row.name(), "steps", row.steps(), "runs", row.runs());
     }
 
     private static JsonObject operation(OpKind kind, Coverage.Counts counts) {
@@ -61,10 +57,7 @@ public final class CheckJson {
     }
 
     private static JsonObject property(CheckReport report, String name) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", name);
-        json.addProperty("preconditionMet", report.preconditions(name));
-        return json;
+        return Json.object("name", name, "preconditionMet", report.preconditions(name));
     }
 
     private static JsonObject blocks(Map<BlockChange, Long> counts) {
@@ -116,9 +109,6 @@ public final class CheckJson {
             json.addProperty("stepsPerSecond", row.perSecond());
             presets.add(row.name(), json);
         }
-        JsonObject json = new JsonObject();
-        json.addProperty("seconds", Json.seconds(report.nanos()));
-        json.add("presets", presets);
-        return json;
+        return Json.object("seconds", Json.seconds(report.nanos()), "presets", presets);
     }
 }

@@ -29,6 +29,15 @@ public final class Json {
         return GSON.toJson(json);
     }
 
+    /** An object of names and values in turn. A value is JSON, a string, a number, a boolean or a list of these. */
+    public static JsonObject object(Object... members) {
+        JsonObject json = new JsonObject();
+        for (int i = 0; i < members.length; i += 2) {
+            json.add((String) members[i], GSON.toJsonTree(members[i + 1]));
+        }
+        return json;
+    }
+
     /** Maps values to a JSON array. */
     public static <T> JsonArray array(Collection<T> values, Function<T, JsonElement> each) {
         JsonArray array = new JsonArray();
@@ -57,11 +66,7 @@ public final class Json {
     }
 
     private static JsonObject difference(Difference difference) {
-        JsonObject json = new JsonObject();
-        json.addProperty("path", difference.path());
-        json.addProperty("spec", difference.spec());
-        json.addProperty("impl", difference.impl());
-        return json;
+        return object("path", difference.path(), "spec", difference.spec(), "impl", difference.impl());
     }
 
     /** Converts nanoseconds to seconds, rounded to the millisecond. */
