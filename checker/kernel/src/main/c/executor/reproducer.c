@@ -17,7 +17,6 @@ enum {
 
 /* One run of the program. Shared, since each process judges its own calls. */
 static struct run {
-	int scribbling;
 	int pages[ARRAY_SIZE(program)];
 	struct result results[ARRAY_SIZE(program)];
 	int checked;
@@ -137,19 +136,17 @@ static void exchange(struct message *message)
 	case MESSAGE_FETCH:
 		if (message->index >= (u32)shared->request.calls)
 			message->index = 0;
-		message->call = (run->scribbling ? scribble : program)[message->index];
+		message->call = program[message->index];
 		message->call.len = message->call.len ?: 1;
 		message->call.granules = message->call.granules ?: 1;
 		message->call.pages = message->call.pages ?: 1;
 		message->call.count = message->call.count ?: 1;
 		break;
 	case MESSAGE_ACCESS:
-		if (!run->scribbling)
-			judge_access(message->index, &message->access);
+		judge_access(message->index, &message->access);
 		break;
 	case MESSAGE_RESULT:
-		if (!run->scribbling)
-			judge_result(message->index, message->result);
+		judge_result(message->index, message->result);
 		break;
 	case MESSAGE_TEXT:
 		sys(write, 1, message->text, message->size);
@@ -166,19 +163,13 @@ static void exchange(struct message *message)
 	}
 }
 
-static void execute(int scribbling)
-{
-	memset(run, 0, sizeof(*run));
-	run->scribbling = scribbling;
-	shared->request.calls = scribbling ? ARRAY_SIZE(scribble) : ARRAY_SIZE(program);
-	run_program(&shared->init);
-}
-
 static void run_once(void)
 {
 	char error[TEXT_SIZE];
 
-	execute(0);
+	memset(run, 0, sizeof(*run));
+	shared->request.calls = ARRAY_SIZE(program);
+	run_program(&shared->init);
 	runs++;
 	for (int i = 1; runs == 1 && i < ARRAY_SIZE(program); i++) {
 		if (run->results[i].value < 0)
@@ -214,13 +205,10 @@ static void sweep(int index)
 	*call = recorded;
 }
 
-static void run_round(int scribbling)
+static void run_round(void)
 {
-	for (int i = 0; i < REPEATS; i++) {
-		if (scribbling && i >= REPEATS / 2)
-			execute(1);
+	for (int i = 0; i < REPEATS; i++)
 		run_once();
-	}
 	for (int i = 1; i < ARRAY_SIZE(program); i++)
 		sweep(i);
 	settle();
@@ -270,7 +258,7 @@ static void check_leak(const struct gauge *gauge)
 	for (int round = 0; round < LEAK_ROUNDS; round++) {
 		long after;
 
-		run_round(0);
+		run_round();
 		after = read_gauge(gauge);
 		print(1, "# %s: %d -> %d\n", gauge->name, (int)before, (int)after);
 		if (after <= before)
@@ -293,7 +281,7 @@ void start(u64 *stack)
 	if (tainted())
 		conclude("ok", "the kernel reported a bug before the test");
 	scribble_memory(1);
-	run_round(1);
+	run_round();
 	if (!judged_runs)
 		conclude("ok", *run->abandoned ? run->abandoned : "no run reached a check");
 	for (const struct gauge *gauge = gauges; gauge->name; gauge++)

@@ -47,7 +47,7 @@ class KernelFaultsTest {
         // For another page size, so that it is skipped and each fault meets the search.
         Finding finding = new Finding(
                 Program.parse("setup; mmap"),
-                new Failure(Failure.Source.OBSERVATION, "lost tags", 1, "none", "", null));
+                new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
         Files.writeString(regressions.resolve("a.cex"), new KernelCex("6.12", 16384, "none", finding).print());
     }
 
@@ -126,7 +126,7 @@ class KernelFaultsTest {
     void aNewerQemuGetsOneCpuOfAFixedModel() throws IOException {
         Finding race = new Finding(
                 Program.parse("setup cpus=2; mmap"),
-                new Failure(Failure.Source.OBSERVATION, "lost tags", 1, "none", "", null));
+                new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
         Files.writeString(regressions.resolve("race.cex"), new KernelCex("6.12", 4096, "none", race).print());
 
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");

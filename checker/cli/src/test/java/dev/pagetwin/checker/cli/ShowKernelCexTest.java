@@ -28,7 +28,7 @@ class ShowKernelCexTest {
         Program program = Program.parse(
                 "setup pages=4; mmap len=4 map=shared; fork child=B; munmap mm=B va=1; store data=7; load");
         Violation.Mismatch value = new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(7L));
-        Failure failure = new Failure(Failure.Source.OBSERVATION, "lost data", 5, "read 0", "<script>f+0x4", value);
+        Failure failure = new Failure(Failure.Kind.LOST_DATA, "", 5, "read 0", "<script>f+0x4", value, 0);
         String text = new KernelCex("6.12", 4096, "pagetwin replay", new Finding(program, failure)).print();
         mail = Files.writeString(directory.resolve("mail"), text.replaceAll("(?m)^", "> "));
         out = directory.resolve("out");

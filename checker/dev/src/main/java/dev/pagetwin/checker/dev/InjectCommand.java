@@ -57,7 +57,7 @@ final class InjectCommand extends Command {
         Setup.Prepared prepared = kernel.prepare(cache.cache(), this, Progress.NONE);
         try (Runner runner = new Runner(prepared.vm())) {
             byte[] image = Files.readAllBytes(prepared.image().image());
-            if (removeCalls(image, runner.guest().read("/proc/kallsyms").text()) == 0) {
+            if (removeCalls(image, runner.vm().read("/proc/kallsyms").text()) == 0) {
                 throw new Unsupported("found no call of arch_swap_restore in unuse_pte, expected one as in stock 6.12");
             }
             AtomicFile.write(file, image);

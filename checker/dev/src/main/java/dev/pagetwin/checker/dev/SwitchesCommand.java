@@ -11,7 +11,7 @@ import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Replayer;
+import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.triage.Shrinker;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
@@ -191,11 +191,11 @@ final class SwitchesCommand extends KernelBenchmark {
     private void blame(Campaign clean, List<Integer> batch, Finding raw) {
         Finding finding = raw;
 
-        if (batch.size() > 1 && !raw.failure().crashed()) {
-            // A short program replays faster and more reliably. Shrinking a crash would take more boots than it saves.
+        if (batch.size() > 1) {
+            // A short program replays faster and more reliably.
             try (Runner runner = new Runner(with(clean, batch))) {
                 long end = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-                finding = Shrinker.shrink(runner, clean.kernel(), () -> System.nanoTime() > end, raw);
+                finding = Shrinker.shrink(runner, clean.kernel(), () -> System.nanoTime() > end, raw, any -> true, any -> false);
             }
         }
         Finding confirmed = replay(clean, batch, finding);
@@ -224,14 +224,14 @@ final class SwitchesCommand extends KernelBenchmark {
         found(number, confirmed.failure().title() + (single ? "" : ", if later fixes are absent too"));
     }
 
-    /** From a fresh boot. Null if the program passes, or only shows a bug of another kind. */
+    /** From the initial state. Null if the program passes, or only shows a bug of another kind. */
     private static @Nullable Finding replay(Campaign clean, List<Integer> on, Finding finding) {
         try (Runner runner = new Runner(with(clean, on))) {
-            Outcome outcome = Replayer.replay(runner, clean.kernel(), finding);
+            Outcome outcome = Timing.replay(runner, finding);
             Failure failure = outcome.failure();
-            return failure == null || !on.isEmpty() && !finding.failure().excusedBy(failure)
+            return failure == null || !on.isEmpty() && failure.source() != finding.failure().source()
                     ? null
-                    : new Finding(outcome.program(), failure);
+                    : new Finding(finding.earlier(), outcome.program(), failure);
         } catch (Runner.Crash crash) {
             return new Finding(finding.program(), crash.failure());
         }

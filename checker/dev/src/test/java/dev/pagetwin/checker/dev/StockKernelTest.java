@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.dev;
 
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.Ran;
@@ -50,7 +52,7 @@ class StockKernelTest {
     }
 
     private static String read(Runner runner, String path) {
-        return runner.guest().read(path).text().strip();
+        return runner.vm().read(path).text().strip();
     }
 
     @Test
@@ -61,7 +63,7 @@ class StockKernelTest {
                 "/sys/kernel/mm/no-such-file=1",
                 "/proc/sys/vm/swappiness=much",
                 "/sys/kernel/debug/fault_around_bytes=8192")) {
-            assertThat(runner.refusedSettings().values()).containsExactly("ENOENT", "EINVAL");
+            assertThat(((VmConfig) runner.image()).refusedSettings(runner.vm()).values()).containsExactly("ENOENT", "EINVAL");
             assertThat(runner.run(Program.parse("setup; tune knob=fault-around; mmap; store; madvise.pageout; load"))
                             .judged())
                     .isEqualTo(5);
@@ -89,7 +91,7 @@ class StockKernelTest {
     void betweenProgramsNoPageCanBeSwappedOut() {
         try (Runner runner = boot()) {
             runner.run(Program.parse(PROGRAM));
-            runner.guest().settle();
+            runner.vm().settle();
             assertThat(read(runner, "/proc/vmstat").lines()).contains("nr_inactive_anon 0", "nr_active_anon 0");
         }
     }
@@ -113,7 +115,7 @@ class StockKernelTest {
                 "setup pages=2 below=1 tagged=yes origin=44 sealed=yes; mmap len=2 map=shared mte=yes;"
                         + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
         Finding finding =
-                new Finding(program, new Failure(Failure.Source.OBSERVATION, "lost tags", 7, "none", "", null));
+                new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
         Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
         assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: 1 PASS");
     }
@@ -122,7 +124,7 @@ class StockKernelTest {
     void anInjectedBugIsDetectedAndShrunk(@TempDir Path temp) throws IOException {
         Finding finding = new Finding(
                 Program.parse(PROGRAM),
-                new Failure(Failure.Source.OBSERVATION, "lost tags", 7, "at swapoff", "", null));
+                new Failure(Failure.Kind.LOST_TAGS, "", 7, "at swapoff", "", null, 0));
         Path file =
                 Files.writeString(temp.resolve("swapoff.cex"), new KernelCex("6.12", 4096, "none", finding).print());
         assertThat(run(ExitCode.PASS, "replay", file, "unuse-forgets-restore", "--kernel=6.12")

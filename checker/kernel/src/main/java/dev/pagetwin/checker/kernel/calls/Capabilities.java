@@ -5,7 +5,6 @@ import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -30,9 +29,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
  */
 public record Capabilities(String release, int pageSize, Map<Feature, String> missing, boolean countsSlabs) {
-    /** The reason for a feature of which nothing is known. Each further probe would cost a boot. */
-    public static final String NOT_PROBED = "not probed, as the kernel keeps crashing";
-
     /** The end of the reason for a feature whose calls succeed, but raise no counter. */
     public static final String NO_EFFECT = " does not rise";
 

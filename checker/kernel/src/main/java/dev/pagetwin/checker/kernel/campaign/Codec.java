@@ -1,5 +1,14 @@
 package dev.pagetwin.checker.kernel.campaign;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+
+import com.google.gson.JsonDeserializationContext;
+import com.google.gson.JsonSerializationContext;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonDeserializer;
+import com.google.gson.JsonSerializer;
+import java.lang.reflect.Type;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonParseException;
@@ -27,7 +36,23 @@ final class Codec {
                     asText(
                             (BitSet bits) -> Base64.getEncoder().encodeToString(bits.toByteArray()),
                             text -> BitSet.valueOf(Base64.getDecoder().decode(text))))
+            .registerTypeAdapter(Judgement.class, new Judgements())
             .create();
+
+    /** The fields tell the three kinds apart. */
+    private static final class Judgements implements JsonSerializer<Judgement>, JsonDeserializer<Judgement> {
+        @Override
+        public JsonElement serialize(Judgement judgement, Type type, JsonSerializationContext context) {
+            return context.serialize(judgement);
+        }
+
+        @Override
+        public Judgement deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
+            JsonObject fields = json.getAsJsonObject();
+            Type other = fields.has("why") ? Judgement.Unconfirmed.class : Judgement.New.class;
+            return context.deserialize(json, fields.has("rule") ? Judgement.Known.class : other);
+        }
+    }
 
     private Codec() {}
 

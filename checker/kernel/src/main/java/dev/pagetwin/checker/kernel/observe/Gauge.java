@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.observe;
 
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
@@ -22,6 +25,8 @@ public record Gauge(String name, List<Term> terms) {
     /** Debugging would slow these slab caches too much. They are counted exactly after the executor has shrunk them. */
     private static final List<String> SHRUNK_SLABS = List.of("vm_area_struct", "maple_node");
 
+    private static final String PAGE_TABLES = "page tables";
+    private static final String SLABS = "/sys/kernel/slab/";
     private static final String VMSTAT = "/proc/vmstat";
     private static final String MEMINFO = "/proc/meminfo";
 
@@ -37,7 +42,7 @@ public record Gauge(String name, List<Term> terms) {
     }
 
     /** The most telling come first. {@code pageSize} is in bytes. */
-    static List<Gauge> all(int pageSize) {
+    public static List<Gauge> all(int pageSize) {
         long cont = (long) pageSize * Capabilities.blockPages(pageSize);
         long pmd = (long) pageSize * pageSize / Long.BYTES;
         List<Gauge> gauges = new ArrayList<>(List.of(
@@ -62,7 +67,7 @@ public record Gauge(String name, List<Term> terms) {
                                 "anon_transparent_hugepages",
                                 "shmem_hugepages",
                                 "file_hugepages")),
-                new Gauge("page tables", vmstat("page_table_pages")),
+                new Gauge(PAGE_TABLES, vmstat("page_table_pages")),
                 new Gauge(
                         "pins",
                         vmstat("foll_pin_acquired"),
@@ -89,7 +94,7 @@ public record Gauge(String name, List<Term> terms) {
                 new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
         for (String slab : Stream.concat(VmConfig.COUNTED_SLABS.stream(), SHRUNK_SLABS.stream())
                 .toList()) {
-            gauges.add(new Gauge(slab + " objects", new Term(1, "/sys/kernel/slab/" + slab + "/objects", "")));
+            gauges.add(new Gauge(slab + " objects", new Term(1, SLABS + slab + "/objects", "")));
         }
         gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));
         return gauges;
@@ -113,6 +118,24 @@ public record Gauge(String name, List<Term> terms) {
 
     public static Optional<Gauge> named(String name, int pageSize) {
         return all(pageSize).stream().filter(gauge -> gauge.name.equals(name)).findFirst();
+    }
+
+    /** The stacks of many children take new vmalloc space, whose page tables newer kernels count too. */
+    public boolean exactFor(Program program) {
+        return !program.uses(Arg.COUNT) || !name.equals(PAGE_TABLES) && !name.equals(UNACCOUNTED);
+    }
+
+    /** Such as {@code 4 kB more committed memory}. {@code pageSize} is in bytes. */
+    public String more(long amount, int pageSize) {
+        // Four bits for each granule of 16 bytes.
+        int tagBytes = pageSize / 32;
+        boolean tags = name.equals("kmalloc-" + (tagBytes < 1024 ? tagBytes : tagBytes / 1024 + "k") + " objects");
+        return amount + unit() + " more " + name + (tags ? ", the size of a page's saved tags" : "");
+    }
+
+    /** Whether it counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
+    public boolean slab() {
+        return terms.get(0).path().startsWith(SLABS);
     }
 
     /** What follows an amount: {@code " kB"} or nothing. */

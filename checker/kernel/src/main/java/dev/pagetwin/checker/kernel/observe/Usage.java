@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.observe;
 
+import dev.pagetwin.checker.kernel.vm.Vm;
+
 import java.util.List;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import java.util.HashMap;
@@ -17,7 +19,14 @@ import java.util.stream.Collectors;
 public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
     public static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
 
-    public static Usage read(UnaryOperator<String> file, int pageSize) {
+    /** Of a kernel that has crashed. */
+    public static final Usage NONE = new Usage(Map.of(), Map.of());
+
+    public static Usage read(Vm vm) {
+        return read(path -> vm.read(path).text(), vm.pageSize());
+    }
+
+    static Usage read(UnaryOperator<String> file, int pageSize) {
         Map<String, String> texts = new HashMap<>();
         UnaryOperator<String> once = path ->
                 texts.computeIfAbsent(path, any -> " " + file.apply(path).replace('\n', ' '));
@@ -27,7 +36,7 @@ public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
             // Where slabs cannot be counted, KASAN may be allocating pages of its own.
             if (gauge.name().equals(Gauge.UNACCOUNTED)
                     ? slabs && !once.apply(Gauge.BRD_PAGES).isBlank()
-                    : slabs || !gauge.name().endsWith(" objects")) {
+                    : slabs || !gauge.slab()) {
                 gauges.put(
                         gauge.name(),
                         gauge.terms().stream()

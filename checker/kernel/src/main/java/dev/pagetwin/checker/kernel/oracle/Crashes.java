@@ -36,7 +36,8 @@ final class Crashes {
                     .filter(one -> !one.matches("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*"))
                     .limit(MAX_LINES)
                     .collect(Collectors.joining("\n"));
-            return new Failure(Failure.Source.CRASH, title(line, text), call, line, detail, null);
+            Failure.Kind kind = kind(line);
+ return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
         }
         if (trace.end() != Trace.End.STALLED) {
             return null;
@@ -47,24 +48,29 @@ final class Crashes {
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";
         // The innermost function of a loop differs from sample to sample; the system call does not.
-        return new Failure(
-                Failure.Source.CRASH, "stall" + in(spins ? ENTRY : FUNCTION, stack), call, message, stack, null);
+        return new Failure(Failure.Kind.STALL, first(spins ? ENTRY : FUNCTION, stack), call, message, stack, null, 0);
     }
 
-    private static String title(String line, String text) {
+    private static Failure.Kind kind(String line) {
         if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
-            return "WARNING" + in(FUNCTION, text);
+            return Failure.Kind.WARNING;
         }
         if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
-            return (line.contains("BUG") ? "BUG" : "oops") + in(PC, text);
+            return line.contains("BUG") ? Failure.Kind.BUG : Failure.Kind.OOPS;
         }
-        return line.replaceFirst("^\\S+:\\d+: ", "")
-                .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+        return Failure.Kind.REPORT;
     }
 
-    private static String in(Pattern function, String text) {
+    private static String subject(Failure.Kind kind, String line, String text) {
+        return kind != Failure.Kind.REPORT
+                ? first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text)
+                : line.replaceFirst("^\\S+:\\d+: ", "")
+                        .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+    }
+
+    private static String first(Pattern function, String text) {
         Matcher matcher = function.matcher(text);
-        return matcher.find() ? " in " + matcher.group(1) : "";
+        return matcher.find() ? String.valueOf(matcher.group(1)) : "";
     }
 
     /** Looks addresses up in the text of {@code /proc/kallsyms}. */

@@ -1,42 +1,113 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import dev.pagetwin.spec.syscall.Violation;
-import java.util.Locale;
-import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.stream.Stream;
+import dev.pagetwin.spec.syscall.Violation;
 
 /**
  * One way in which a kernel violated the specification.
  *
- * @param title what must stay the same while a program is shrunk, such as {@code lost tags} or {@code WARNING in unuse_pte}
- * @param call the call at which it showed, from 1; 0 if that is not known
+ * @param subject the function that crashed, the gauge that leaked, or the gist of another report; else empty
+ * @param call the call at which it showed, from 1; 0 if it showed before or after the calls
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value, if a process observed one
+ * @param amount what each run leaks, in the unit of the gauge; else 0
  */
 public record Failure(
-        Source source, String title, int call, String message, String detail, Violation.@Nullable Mismatch mismatch) {
+        Kind kind,
+        String subject,
+        int call,
+        String message,
+        String detail,
+        Violation.@Nullable Mismatch mismatch,
+        long amount) {
+
     /** The oracle that noticed. */
     public enum Source {
         OBSERVATION,
         PAGE_TABLES,
         LEAK,
-        /** A WARN, BUG, oops or stall. */
+        /** The console, or the watchdog for stalls. */
         CRASH
     }
 
-    public static Failure of(Source source, String title, int call, String message) {
-        return new Failure(source, title, call, message, "", null);
+    /** What went wrong. The first seven are those of {@link Violation.Kind}. */
+    public enum Kind {
+        LOST_DATA(Source.OBSERVATION, "lost data"),
+        LOST_TAGS(Source.OBSERVATION, "lost tags"),
+        WRONG_DATA(Source.OBSERVATION, "wrong data"),
+        WRONG_TAGS(Source.OBSERVATION, "wrong tags"),
+        WRONG_FAULT(Source.OBSERVATION, "wrong fault"),
+        WRONG_RESULT(Source.OBSERVATION, "wrong result"),
+        WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
+        PROCESS_DIED(Source.OBSERVATION, "process died"),
+        WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
+        BROKEN_CONTPTE(Source.PAGE_TABLES, "broken contpte block"),
+        LEAK(Source.LEAK, "leaked"),
+        WARNING(Source.CRASH, "WARNING"),
+        BUG(Source.CRASH, "BUG"),
+        OOPS(Source.CRASH, "oops"),
+        STALL(Source.CRASH, "stall"),
+        /** Any other complaint on the console, a panic included. */
+        REPORT(Source.CRASH, "");
+
+        private final Source source;
+        private final String text;
+
+        Kind(Source source, String text) {
+            this.source = source;
+            this.text = text;
+        }
+
+        /** What precedes the subject in a title. */
+        private String prefix() {
+            return this == REPORT ? "" : text + (source == Source.CRASH ? " in " : " ");
+        }
     }
 
-    public static Failure of(Violation violation, int call) {
-        String title = violation
-                .mismatch()
-                .kind()
-                .name()
-                .toLowerCase(Locale.ROOT)
-                .replace('_', ' ')
-                .replace("vmlck", "VmLck");
-        return new Failure(Source.OBSERVATION, title, call, violation.getMessage(), "", violation.mismatch());
+    /** A failure that has no subject. */
+    public static Failure of(Kind kind, int call, String message) {
+        return new Failure(kind, "", call, message, "", null, 0);
+    }
+
+    static Failure of(Violation violation, int call) {
+        Kind kind = Kind.valueOf(violation.mismatch().kind().name());
+        return new Failure(kind, "", call, violation.getMessage(), "", violation.mismatch(), 0);
+    }
+
+    /**
+     * The inverse of {@link #source()} and {@link #title()}: a failure with that kind and subject, and nothing else.
+     *
+     * @throws IllegalArgumentException with what was found and what was expected
+     */
+    public static Failure titled(Source source, String title) {
+        List<Kind> kinds = Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
+        for (Kind kind : kinds) {
+            if (title.equals(kind.text)) {
+                return of(kind, 0, "");
+            }
+            if (title.startsWith(kind.prefix()) && (source == Source.LEAK || source == Source.CRASH)) {
+                return new Failure(kind, title.substring(kind.prefix().length()), 0, "", "", null, 0);
+            }
+        }
+        throw new IllegalArgumentException("found " + title + ", expected "
+                + kinds.stream().map(kind -> kind.text).collect(Collectors.joining(", ")));
+    }
+
+    public Source source() {
+        return kind.source;
+    }
+
+    /** Such as {@code lost tags} or {@code WARNING in unuse_pte}. */
+    public String title() {
+        return subject.isEmpty() ? kind.text : kind.prefix() + subject;
+    }
+
+    /** The one definition of "the same failure", for shrinking, grouping and comparing kernels. */
+    public boolean sameAs(Failure other) {
+        return kind == other.kind && subject.equals(other.subject);
     }
 
     /**
@@ -44,53 +115,24 @@ public record Failure(
      * certainly harmless: any other value that it reads may be another owner's.
      */
     public boolean sensitive() {
-        return mismatch == null
-                || crashed()
-                || !Set.of(Violation.Kind.LOST_DATA, Violation.Kind.LOST_TAGS, Violation.Kind.WRONG_RESULT)
-                        .contains(mismatch.kind());
+        return crashed() || kind != Kind.LOST_DATA && kind != Kind.LOST_TAGS && kind != Kind.WRONG_RESULT;
     }
 
     /** Whether the kernel itself reported something, as this failure or after it. */
     public boolean crashed() {
-        return source == Source.CRASH || !detail.isEmpty();
-    }
-
-    /**
-     * Whether the base's failure on the same program clears a patch of this one. Titles alone cannot decide: a patch may
-     * rename a function or resize an object, and stale memory decides whether a value is lost or wrong.
-     */
-    public boolean excusedBy(Failure onBase) {
-        if (onBase.crashed()) {
-            // A bug that corrupts the kernel shows in many ways, and its program must stay private.
-            return true;
-        }
-        return source == onBase.source
-                && switch (source) {
-                    case CRASH, PAGE_TABLES -> true;
-                    case LEAK -> subject().equals(onBase.subject());
-                    case OBSERVATION -> onBase.call <= call || subject().equals(onBase.subject());
-                };
-    }
-
-    /** Whether the kernel only warned, and went on. */
-    public boolean warning() {
-        return title.startsWith("WARNING in");
-    }
-
-    private String subject() {
-        return title.replaceAll("^(lost|wrong) |\\d+k?", "");
+        return kind.source == Source.CRASH || !detail.isEmpty();
     }
 
     Failure followedBy(Failure crash) {
-        return new Failure(source, title, call, message, crash.text() + "\n" + crash.detail, mismatch);
+        return withDetail(crash.text() + "\n" + crash.detail);
     }
 
     public Failure withDetail(String text) {
-        return new Failure(source, title, call, message, text, mismatch);
+        return new Failure(kind, subject, call, message, text, mismatch, amount);
     }
 
     /** One line. */
     public String text() {
-        return title + (call > 0 ? " at call " + call : "") + ": " + message;
+        return title() + (call > 0 ? " at call " + call : "") + ": " + message;
     }
 }

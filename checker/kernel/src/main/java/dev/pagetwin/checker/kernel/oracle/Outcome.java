@@ -20,30 +20,41 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A program, what the guest reported, and the specification's judgement.
  *
  * @param judged the number of calls that were judged
+ * @param failures none or one; or a leak for each gauge that grew, the most telling first
  * @param abandoned why the rest was not judged although nothing failed, or null
  */
-public record Outcome(
-        Program program,
-        Trace trace,
-        int judged,
-        @Nullable Failure failure,
-        @Nullable String abandoned) {
+public record Outcome(Program program, Trace trace, int judged, List<Failure> failures, @Nullable String abandoned) {
     private static final int SIGKILL = 9;
     private static final long ENOMEM = 12;
     private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -ENOMEM, -14L /* EFAULT */);
+
+    private static Outcome of(
+            Program program, Trace trace, int judged, @Nullable Failure failure, @Nullable String abandoned) {
+        return new Outcome(program, trace, judged, failure == null ? List.of() : List.of(failure), abandoned);
+    }
+
+    /** The first failure, or null. */
+    public @Nullable Failure failure() {
+        return failures.isEmpty() ? null : failures.get(0);
+    }
+
+    /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */
+    public boolean crashed() {
+        return failures.stream().anyMatch(Failure::crashed);
+    }
 
     /** Judges observations and page tables. */
     static Outcome judge(Program program, Trace trace, int pageSize) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
-            return new Outcome(program, trace, 0, null, "the kernel refused the setup");
+            return of(program, trace, 0, null, "the kernel refused the setup");
         }
         Oracle oracle = Oracle.initial(program.setup());
         int judged = 0;
         for (Step step : program.steps()) {
             int first = judged + 1;
             if (program.setup().has(Arg.UNCHECKED) && forkFailed(step, trace, first)) {
-                return new Outcome(program, trace, judged, null, "fork failed");
+                return of(program, trace, judged, null, "fork failed");
             }
             List<Observation> seen = new ArrayList<>();
             for (Call call : step.calls()) {
@@ -54,7 +65,7 @@ public record Outcome(
                 if (call.type().access()
                         && !call.has(Arg.KILL)
                         && completion.seen().pages().size() != call.len()) {
-                    return new Outcome(
+                    return of(
                             program,
                             trace,
                             judged,
@@ -68,7 +79,7 @@ public record Outcome(
                 oracle = oracle.after(step, seen);
             } catch (Violation violation) {
                 String shortage = shortage(program, step.calls().get(violation.call()), violation.mismatch());
-                return new Outcome(
+                return of(
                         program,
                         trace,
                         judged,
@@ -81,11 +92,11 @@ public record Outcome(
                     : PageTables.check(
                             descriptors, oracle.memory(), step.first().mm(), pageSize, first);
             if (failure != null) {
-                return new Outcome(program, trace, judged, failure, null);
+                return of(program, trace, judged, failure, null);
             }
             judged += seen.size();
         }
-        return new Outcome(program, trace, judged, null, null);
+        return of(program, trace, judged, null, null);
     }
 
     /** That ends the process, even while another of its threads is in an earlier call. */
@@ -119,22 +130,26 @@ public record Outcome(
 
     private static Outcome unfinished(Program program, Trace trace, int judged) {
         if (trace.end() != Trace.End.DIED) {
-            return new Outcome(program, trace, judged, null, "the program did not run to its end");
+            return of(program, trace, judged, null, "the program did not run to its end");
         }
         if (trace.waitStatus() == SIGKILL
                 && (program.uses(Arg.LIMIT) || trace.console().contains("Out of memory"))) {
-            return new Outcome(program, trace, judged, null, "the OOM killer ended a process");
+            return of(program, trace, judged, null, "the OOM killer ended a process");
         }
         String message = "a process " + Signals.ending(trace.waitStatus());
-        return new Outcome(
+        return of(
                 program,
                 trace,
                 judged,
-                Failure.of(Failure.Source.OBSERVATION, "process died", judged + 1, message),
+                Failure.of(Failure.Kind.PROCESS_DIED, judged + 1, message),
                 null);
     }
 
     public Outcome failing(Failure failure) {
-        return new Outcome(program, trace, judged, failure, null);
+        return failing(List.of(failure));
+    }
+
+    Outcome failing(List<Failure> all) {
+        return new Outcome(program, trace, judged, all, all.isEmpty() ? abandoned : null);
     }
 }

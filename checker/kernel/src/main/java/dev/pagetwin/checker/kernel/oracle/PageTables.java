@@ -45,8 +45,7 @@ public final class PageTables {
             if ((descriptor & USER) != 0 && !vma.permits(writable(descriptor) ? Vma.Flag.WRITE : Vma.Flag.READ)) {
                 String access = writable(descriptor) ? "writes" : "reads";
                 return Failure.of(
-                        Failure.Source.PAGE_TABLES,
-                        "wrong PTE",
+                        Failure.Kind.WRONG_PTE,
                         call,
                         "page " + (i >> order) + ": the PTE allows " + access + ", the VMA does not");
             }
@@ -55,8 +54,7 @@ public final class PageTables {
                     contiguous(descriptor) ? broken(descriptors, i, index, pageSize, memory.pages() << order) : null;
             if (broken != null) {
                 return Failure.of(
-                        Failure.Source.PAGE_TABLES,
-                        "broken contpte block",
+                        Failure.Kind.BROKEN_CONTPTE,
                         call,
                         "page " + (i >> order) + " has PTE_CONT, but " + broken);
             }

@@ -1,10 +1,13 @@
 package dev.pagetwin.checker.kernel.oracle;
 
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.function.Predicate;
+import dev.pagetwin.checker.kernel.vm.Vm;
+
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.vm.Guest;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -20,22 +23,25 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds out what a kernel can do. */
 public final class Probe {
-    private static final int MAX_BOOTS = 4;
+    private static final Call PLAIN = Call.of(CallType.SETUP);
     private static final int MAX_HUGE_PAGE = 2 << 20;
 
     private Probe() {}
 
-    /** Tries every feature. That enables zswap, which the kernel remembers until its next boot. */
+    /** Tries every feature, each from the initial state. */
     public static Capabilities features(Runner runner) {
-        String release =
-                runner.guest().read("/proc/sys/kernel/osrelease").text().strip();
-        boolean countsSlabs = runner.guest().read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
-        Capabilities found = new Capabilities(release, runner.guest().pageSize(), new TreeMap<>(), countsSlabs);
-        Set<Guest> boots = new HashSet<>();
+        return features(runner, any -> true);
+    }
+
+    /** Tries some features, and takes the others to work. Every probe needs to know a swap device. */
+    public static Capabilities features(Runner runner, Predicate<Feature> doubted) {
+        runner.reset(PLAIN);
+        Vm vm = runner.vm();
+        String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
+        boolean countsSlabs = vm.read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
+        Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
         for (Feature feature : CallTable.features()) {
-            boots.add(runner.guest());
-            boolean hopeless = boots.size() > MAX_BOOTS && feature.compareTo(Feature.MTE) > 0;
-            String reason = hopeless ? Capabilities.NOT_PROBED : refusal(found, feature, runner);
+            String reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD ? refusal(found, feature, runner) : null;
             if (reason != null) {
                 found.missing().put(feature, reason);
             }
@@ -45,8 +51,7 @@ public final class Probe {
 
     private static @Nullable String refusal(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
-            QemuVersion qemu = runner.qemuVersion();
-            return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
+            return runner.image().oneCpuBecause();
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
@@ -57,8 +62,10 @@ public final class Probe {
         Call setup = feature.probe().contains("swap=")
                 ? probe.setup()
                 : probe.setup().with(Arg.SWAP, found.anySwapDevice());
+        runner.reset(setup);
         String before = counter(runner, feature.counter());
-        Trace trace = runner.run(new Program(setup, probe.calls())).trace();
+        Outcome outcome = runner.next(new Program(setup, probe.calls()), false);
+        Trace trace = outcome.trace();
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         for (int i = 0; i <= probe.calls().size(); i++) {
             Trace.Completion completion = trace.completion(i);
@@ -71,7 +78,7 @@ public final class Probe {
                 return name + " fails";
             }
         }
-        return !before.isEmpty() && before.equals(counter(runner, feature.counter()))
+        return !outcome.crashed() && !before.isEmpty() && before.equals(counter(runner, feature.counter()))
                 ? feature.counter() + Capabilities.NO_EFFECT
                 : null;
     }
@@ -80,7 +87,7 @@ public final class Probe {
     private static String counter(Runner runner, String event) {
         return event.isEmpty()
                 ? ""
-                : runner.guest()
+                : runner.vm()
                         .read("/proc/vmstat")
                         .text()
                         .lines()

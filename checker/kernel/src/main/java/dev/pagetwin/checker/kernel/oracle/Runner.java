@@ -1,55 +1,65 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.observe.Usage;
-import dev.pagetwin.checker.kernel.vm.Guest;
-import dev.pagetwin.checker.kernel.vm.QemuVersion;
-import dev.pagetwin.checker.kernel.vm.Setting;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
+import java.util.BitSet;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Program;
-import java.util.BitSet;
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.Objects;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.stream.Stream;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.observe.Usage;
+import dev.pagetwin.checker.kernel.vm.Vm;
 
-/** Runs programs on a kernel with all oracles, and boots it again after a crash. Not thread-safe. */
+/**
+ * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #settled}, every answer is a
+ * function of its arguments, since it starts from the initial state. Not thread-safe.
+ *
+ * <p>Every method may throw {@link Crash} and {@link GuestException}.
+ */
 public final class Runner implements AutoCloseable {
-    /** Caches fill once; a leak grows every time. */
-    private static final int LEAK_REPEATS = 6;
+    /** A cache fills once or a few times. A leak grows with every run. */
+    public static final int LEAK_RUNS = 8;
 
-    private static final int CACHE_RUNS = 256;
-    private static final int CACHE_BUDGET = 8000;
+    /** What a reading of the gauges and the start of a program cost, in calls. */
+    private static final int READING_COST = 30;
 
-    /** What a boot, a leak check and the start of a program cost, in calls. */
-    private static final int BOOT_COST = 2000;
-
-    private static final int SETTLE_COST = 60;
     private static final int START_COST = 5;
 
     /** The instructions of an average call. */
     private static final int CALL_INSTRUCTIONS = 40_000;
 
-    private final VmConfig plain;
-    private VmConfig config;
-    private final BitSet coverage = new BitSet();
-    private final Set<String> reportedLeaks = new HashSet<>();
-    private @Nullable Guest guest;
-    private @Nullable String kallsyms;
-    /** The gauges, if no program has run since they were read. */
-    private @Nullable Usage settled;
+    /** Each takes a QEMU process. Two let shrinking try another setup and come back without a boot. */
+    private static final int MAX_VMS = 2;
 
+    private static final int MAX_REFERENCES = 64;
+
+    private static final Call PLAIN = Call.of(CallType.SETUP);
+
+    private final Vm.Image image;
+    private final BitSet coverage = new BitSet();
+
+    /** By {@link #bootSettings}; the one that was used last comes last. */
+    private final Map<Call, Vm> vms = new LinkedHashMap<>();
+
+    /** The gauges after some setups alone. */
+    private final Map<List<Call>, Usage> references = new HashMap<>();
+
+    /** The programs whose result is the saved point of the last VM. */
+    private List<Program> saved = List.of();
+
+    private Call setup = PLAIN;
+    private @Nullable String kallsyms;
     private long cost;
 
-    /** The kernel crashed while it booted, or between programs. */
+    /** The kernel crashed while it booted, or with no call made. */
     public static final class Crash extends RuntimeException {
         private static final long serialVersionUID = 1L;
         private final transient Failure failure;
@@ -64,10 +74,20 @@ public final class Runner implements AutoCloseable {
         }
     }
 
+    /**
+     * The gauges of a kernel that has finished its deferred work.
+     *
+     * @param crash what it reported in that work, or null. Then there are no gauges.
+     */
+    public record Reading(Usage usage, @Nullable Failure crash) {}
+
     /** Boots when it is first used. */
-    public Runner(VmConfig config) {
-        this.plain = config;
-        this.config = config;
+    public Runner(Vm.Image image) {
+        this.image = image;
+    }
+
+    public Vm.Image image() {
+        return image;
     }
 
     /** The kernel instructions that ran so far, boots included. */
@@ -75,77 +95,58 @@ public final class Runner implements AutoCloseable {
         return coverage;
     }
 
-    QemuVersion qemuVersion() {
-        return config.host().qemuVersion();
-    }
-
     /** The work done so far, in calls. Unlike time it is the same in every run. */
     public long cost() {
         return cost;
     }
 
-    /**
-     * The running guest.
-     *
-     * @throws Crash if the kernel does not boot cleanly
-     */
-    public Guest guest() {
-        Guest running = guest;
-        if (running == null || !running.alive()) {
-            close();
-            running = Guest.boot(config);
-            guest = running;
-            settled = null;
-            cost += BOOT_COST;
-            coverage.or(running.bootTrace().coverage());
-            Failure failure = Crashes.find(running.bootTrace(), 0, stack -> Crashes.symbolize(stack, ""));
-            if (failure != null) {
-                running.close();
-                throw new Crash(failure);
-            }
-        }
-        return running;
-    }
-
-    /** The settings that this kernel did not take, each with the name of the error. Boots if necessary. */
-    public Map<Setting, String> refusedSettings() {
-        Map<Setting, String> refused = new LinkedHashMap<>();
-        guest().bootTrace()
-                .refusedSettings()
-                .forEach((index, result) -> refused.put(config.settings().get(index), Errno.text(result)));
-        return refused;
-    }
-
-    /** Runs a program that the specification defines, with every oracle but that for leaks. */
-    public Outcome run(Program program) {
-        return run(program, false);
-    }
-
-    /** Ends the guest if it was booted with other settings than this setup needs. */
-    public void suit(Call setup) {
-        VmConfig needed = plain.forSetup(setup);
-        if (needed.cpus() != config.cpus() || !needed.parameters().equals(config.parameters())) {
-            close();
-            config = needed;
-        }
-    }
-
+    /** The work of one program, in calls. */
     public static long cost(Trace trace) {
         return START_COST + trace.instructions() / CALL_INSTRUCTIONS;
     }
 
-    public Outcome run(Program program, boolean profile) {
-        suit(program.setup());
-        Guest running = guest();
-        Trace trace = running.run(program, profile);
-        settled = null;
+    /** The part of a setup that is decided at boot. Programs can follow each other only if it is equal. */
+    public static Call bootSettings(Call setup) {
+        return PLAIN.with(Arg.CPUS, setup.get(Arg.CPUS)).with(Arg.KMEM, setup.get(Arg.KMEM));
+    }
+
+    /** The VM that ran the last program, in the state that it has left. */
+    public Vm vm() {
+        Call key = bootSettings(setup);
+        Vm vm = vms.remove(key);
+        if (vm == null) {
+            if (vms.size() == MAX_VMS) {
+                Objects.requireNonNull(vms.remove(vms.keySet().iterator().next())).close();
+            }
+            vm = image.boot(key);
+            coverage.or(vm.bootTrace().coverage());
+            Failure failure = Crashes.find(vm.bootTrace(), 0, stack -> Crashes.symbolize(stack, ""));
+            if (failure != null) {
+                vm.close();
+                throw new Crash(failure);
+            }
+        }
+        vms.put(key, vm);
+        return vm;
+    }
+
+    /** Goes to the initial state of the VM that suits a setup. */
+    public void reset(Call suited) {
+        setup = suited;
+        saved = List.of();
+        vm().reset();
+    }
+
+    /** Runs a program in the state that the last one has left, with every oracle but that for leaks. */
+    public Outcome next(Program program, boolean profile) {
+        setup = program.setup();
+        Trace trace = vm().run(program, profile);
         cost += cost(trace);
-        Outcome outcome = Outcome.judge(program, trace, running.pageSize());
-        boolean stopped = !running.alive()
-                && outcome.failure() == null
-                && outcome.judged() < program.calls().size();
-        Failure crash = crash(trace, stopped ? outcome.judged() + 1 : 0);
+        Outcome outcome = Outcome.judge(program, trace, vm().pageSize());
         Failure earlier = outcome.failure();
+        boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
+        boolean inCall = stopped && earlier == null && outcome.judged() < program.calls().size();
+        Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0);
         // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
         boolean located = earlier != null && trace.completion(earlier.call()) != null;
         return crash == null
@@ -153,122 +154,148 @@ public final class Runner implements AutoCloseable {
                 : outcome.failing(earlier != null && located ? earlier.followedBy(crash) : crash);
     }
 
-    /** Runs a program with every oracle. It has leaked if the same gauge grows in each of several runs. */
-    public Outcome runCheckingLeaks(Program program) {
-        Outcome outcome = runCheckingLeaks(program, LEAK_REPEATS);
-        Failure leak = outcome.failure();
-        if (leak == null || !leak.title().matches("leaked (.* objects|" + Gauge.UNACCOUNTED + ")")) {
+    /** Runs a program from the initial state, with every oracle but that for leaks. */
+    public Outcome run(Program program) {
+        return run(List.of(), program, false);
+    }
+
+    /** The same after other programs. If one of those crashes the kernel, that is the outcome. */
+    public Outcome run(List<Program> earlier, Program program, boolean profile) {
+        if (!earlier.isEmpty() && earlier.equals(saved)) {
+            vm().restore();
+        } else {
+            reset(program.setup());
+            Outcome crashed = firstCrash(earlier);
+            if (crashed != null) {
+                return crashed;
+            }
+            if (!earlier.isEmpty()) {
+                vm().save();
+                saved = List.copyOf(earlier);
+            }
+        }
+        return next(program, profile);
+    }
+
+    private @Nullable Outcome firstCrash(List<Program> programs) {
+        for (Program program : programs) {
+            Outcome outcome = next(program, false);
+            if (outcome.crashed()) {
+                return outcome;
+            }
+        }
+        return null;
+    }
+
+    /** Runs a program from the initial state, with every oracle. */
+    public Outcome check(Program program) {
+        return check(List.of(), program, LEAK_RUNS);
+    }
+
+    /**
+     * Runs programs with every oracle. They have leaked if they leave a gauge higher than their setups alone do, and
+     * each repetition raises it again.
+     *
+     * @param runs how often a gauge must grow, at least 2
+     */
+    public Outcome check(List<Program> earlier, Program program, int runs) {
+        List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
+        Usage before = reference(all);
+        Outcome outcome = run(earlier, program, false);
+        if (outcome.failure() != null) {
             return outcome;
         }
-        // A cache of the kernel's may still be filling up.
-        long limit = cost + CACHE_BUDGET;
-        for (int run = 0; run < CACHE_RUNS && cost < limit; run++) {
-            if (run(program).judged() < outcome.judged() || guest == null || !guest.alive()) {
-                close();
+        Map<String, Long> least = new LinkedHashMap<>();
+        for (int run = 1; run <= runs; run++) {
+            Outcome crashed = run == 1 ? null : firstCrash(all);
+            Reading reading = crashed == null ? settled(program.setup()) : new Reading(before, crashed.failure());
+            Failure crash = reading.crash();
+            if (crash != null) {
+                return outcome.failing(crash);
+            }
+            Map<String, Long> growth = reading.usage().growthSince(before);
+            if (run > 1) {
+                growth.keySet().retainAll(least.keySet());
+                least.keySet().retainAll(growth.keySet());
+                least.forEach((gauge, amount) -> growth.merge(gauge, amount, Math::min));
+            }
+            least = growth;
+            if (least.isEmpty()) {
                 return outcome;
             }
+            before = reading.usage();
         }
-        return runCheckingLeaks(program, LEAK_REPEATS);
+        return outcome.failing(leaks(least, program));
     }
 
-    public Outcome runCheckingLeaks(Program program, int repeats) {
-        suit(program.setup());
-        // Leaked tags stop adding up once their swap slots are used again, so start with a fresh swap device.
-        resetSwap(program.setup());
-        Usage before = usage();
-        Map<String, Long> growing = new HashMap<>(before.gauges());
-        if (program.uses(Arg.COUNT)) {
-            // The stacks of many children take new vmalloc space, whose page tables newer kernels count too.
-            growing.keySet().removeAll(Set.of("page tables", Gauge.UNACCOUNTED));
-        }
-        for (int repeat = 1; ; repeat++) {
-            Outcome outcome = run(program);
-            if (outcome.failure() != null) {
-                return outcome;
-            }
-            try {
-                Map<String, Long> growth = usage().growthSince(before);
-                growth.keySet().retainAll(growing.keySet());
-                if (growth.isEmpty() || repeat == repeats) {
-                    return growth.isEmpty() ? outcome : outcome.failing(leak(growth));
-                }
-                growing = growth;
-                before = usage();
-            } catch (Crash crash) {
-                return outcome.failing(crash.failure());
-            }
-        }
+    private List<Failure> leaks(Map<String, Long> growth, Program program) {
+        int pageSize = vm().pageSize();
+        return Gauge.all(pageSize).stream()
+                .filter(gauge -> growth.containsKey(gauge.name()) && gauge.exactFor(program))
+                .map(gauge -> {
+                    long amount = growth.getOrDefault(gauge.name(), 0L);
+                    String message = "each run leaves " + gauge.more(amount, pageSize);
+                    return new Failure(Failure.Kind.LEAK, gauge.name(), 0, message, "", null, amount);
+                })
+                .toList();
     }
 
-    /** Turns the swap device of a setup off and on again. */
-    public void resetSwap(Call setup) {
-        run(new Program(setup, List.of(setup.as(CallType.SWAPOFF))));
+    /** The gauges after programs have run once from the initial state. */
+    public Reading after(List<Program> programs) {
+        reset(programs.get(0).setup());
+        Outcome crashed = firstCrash(programs);
+        return crashed == null
+                ? settled(programs.get(programs.size() - 1).setup())
+                : new Reading(Usage.NONE, crashed.failure());
     }
 
-    private Failure leak(Map<String, Long> growth) {
-        String gauge = growth.keySet().iterator().next();
-        // Four bits for each granule of 16 bytes.
-        int tagBytes = guest().pageSize() / 32;
-        boolean tags = gauge.equals("kmalloc-" + (tagBytes < 1024 ? tagBytes : tagBytes / 1024 + "k") + " objects");
-        return Failure.of(
-                Failure.Source.LEAK,
-                "leaked " + gauge,
-                0,
-                "each run leaves " + growth.get(gauge)
-                        + Gauge.named(gauge, guest().pageSize())
-                                .map(Gauge::unit)
-                                .orElse("") + " more " + gauge + (tags ? ", the size of a page's saved tags" : ""));
-    }
-
-    /** Stops watching the gauge of a leak, which would otherwise start a search for the culprit at every check. */
-    public void reported(Failure leak) {
-        reportedLeaks.add(leak.title());
-    }
-
-    /** Lets the kernel settle and reads its gauges. May throw {@link Crash}. */
-    public Usage usage() {
-        Guest running = guest();
-        Usage usage = settled;
+    /** The gauges without these programs: after their setups alone. */
+    public Usage reference(List<Program> programs) {
+        List<Call> setups = programs.stream().map(Program::setup).toList();
+        Usage usage = references.get(setups);
         if (usage == null) {
-            cost += SETTLE_COST;
-            checked(running.settle());
-            usage = Usage.read(path -> checked(running.read(path)).text(), running.pageSize());
-            usage.gauges().keySet().removeIf(gauge -> reportedLeaks.contains("leaked " + gauge));
-            settled = usage;
+            Reading reading = after(setups.stream().map(one -> new Program(one, List.of())).toList());
+            Failure crash = reading.crash();
+            if (crash != null) {
+                throw new Crash(crash);
+            }
+            if (references.size() == MAX_REFERENCES) {
+                references.clear();
+            }
+            usage = reading.usage();
+            references.put(setups, usage);
         }
         return usage;
     }
 
-    private Trace checked(Trace trace) {
-        Failure crash = crash(trace, 0);
-        if (crash != null) {
-            throw new Crash(crash);
-        }
-        return trace;
+    /** Goes on from the present state. The setup of the last program runs again, to undo what its calls have set. */
+    public Reading settled(Call last) {
+        cost += READING_COST;
+        Outcome undone = next(new Program(last, List.of()), false);
+        Failure crash = undone.crashed() ? undone.failure() : crash(vm().settle(), 0);
+        return new Reading(crash == null ? Usage.read(vm()) : Usage.NONE, crash);
     }
 
     private @Nullable Failure crash(Trace trace, int call) {
         coverage.or(trace.coverage());
-        Failure crash = Crashes.find(trace, call, this::symbolize);
-        if (crash != null) {
-            close();
-        }
-        return crash;
+        return Crashes.find(trace, call, this::symbolize);
     }
 
-    /** Without KASLR, the next boot has the same addresses as the one that stalled. */
     private String symbolize(long[] stack) {
-        cost += 10 * BOOT_COST;
-        String symbols = kallsyms == null ? guest().read("/proc/kallsyms").text() : kallsyms;
-        kallsyms = symbols;
+        String symbols = kallsyms;
+        if (symbols == null) {
+            reset(setup);
+            symbols = vm().read("/proc/kallsyms").text();
+            kallsyms = symbols;
+        }
         return Crashes.symbolize(stack, symbols);
     }
 
-    /** Ends the guest. The next use boots a fresh one. */
+    /** Ends the VMs. The next use boots again. */
     @Override
     public void close() {
-        if (guest != null) {
-            guest.close();
-        }
+        vms.values().forEach(Vm::close);
+        vms.clear();
+        saved = List.of();
     }
 }

@@ -51,9 +51,6 @@ final class Programs {
     interface Tester {
         Outcome test(Program program, boolean profile);
 
-        /** Runs a program that has passed again, between two readings of the gauges. */
-        void testForLeaks(Program program);
-
         /** What has failed so far. */
         List<Bug> bugs();
     }
@@ -119,14 +116,9 @@ final class Programs {
         Outcome outcome = tester.test(avoidingBugs(program), profile);
         cost += Runner.cost(outcome.trace());
         guide.learn(outcome);
-        if (guide.countMarks(outcome.trace()) && outcome.failure() == null) {
-            if (profile) {
-                // A leak on a rare path would stay below the noise of the periodic checks.
-                tester.testForLeaks(outcome.program());
-            } else {
-                // Only a profile tells which call reached the patch.
-                test(outcome.program(), true);
-            }
+        if (guide.countMarks(outcome.trace()) && outcome.failure() == null && !profile) {
+            // Only a profile tells which call reached the patch.
+            test(outcome.program(), true);
         }
         return outcome;
     }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.vm.Trace;
+
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -20,7 +23,7 @@ import java.util.stream.Stream;
  * are added up. The same seed, corpus, calls and width give the same result on any engine.
  */
 public final class Search {
-    /** Soft offline and fragmentation wear a guest out, and the sessions should soon learn from each other. */
+    /** The sessions should soon learn from each other. */
     private static final long CALLS_PER_SESSION = 80_000;
 
     private static final long MIN_CALLS_PER_SESSION = 10_000;
@@ -68,7 +71,7 @@ public final class Search {
     }
 
     /** The surroundings of a search. Several threads call it. {@link #requested()} also ends shrinking. */
-    public interface Monitor extends Stop {
+    public interface Monitor extends Stop, Bugs.Listener {
         /** Whether to start no further program. */
         boolean enough();
 
@@ -76,14 +79,6 @@ public final class Search {
         default long millisLeft() {
             return Long.MAX_VALUE;
         }
-
-        /** Whether failures are shrunk and confirmed. A benchmark of the search has no use for that. */
-        default boolean shrinks() {
-            return true;
-        }
-
-        /** A failure has been shrunk and classified. */
-        default void found(Bug bug) {}
 
         /**
          * A round has ended without an interrupt or a failure of QEMU. A search that starts from this result goes on as
@@ -93,9 +88,6 @@ public final class Search {
 
         /** This much of the budget, in calls, was spent. */
         void advance(long calls);
-
-        /** Saves a failure before it is shrunk, and returns the action that discards it if it turns out to be nothing new. */
-        Runnable save(Finding finding);
     }
 
     /**
@@ -132,7 +124,7 @@ public final class Search {
             }
             parts.stream()
                     .flatMap(part -> part.bugs.stream())
-                    .sorted(Comparator.comparing((Bug bug) -> !bug.confirmed())
+                    .sorted(Comparator.comparing((Bug bug) -> !bug.isNew())
                             .thenComparing(bug -> bug.signature().traits().size())
                             .thenComparing(
                                     bug -> bug.finding().program().calls().size()))
@@ -142,8 +134,7 @@ public final class Search {
 
         private void add(Bug bug) {
             for (int i = 0; i < bugs.size(); i++) {
-                if (bugs.get(i).known() == bug.known()
-                        && bugs.get(i).signature().covers(bug.signature())) {
+                if (bugs.get(i).covers(bug)) {
                     bugs.set(i, bugs.get(i).seenAgain(bug.count()));
                     return;
                 }

@@ -19,6 +19,8 @@ public final class Statistics {
     public static final String SPENT = "budget spent";
 
 
+    static final String TRIAGE = "cost of triage";
+
     private final SortedMap<String, Long> counters = new TreeMap<>();
 
     public long get(String name) {

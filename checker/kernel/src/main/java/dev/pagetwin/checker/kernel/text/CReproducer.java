@@ -9,7 +9,6 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.translate.Translator;
 import dev.pagetwin.checker.kernel.translate.Untranslatable;
-import dev.pagetwin.checker.kernel.triage.Replayer;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Setting;
@@ -41,7 +40,8 @@ import java.util.stream.Stream;
 public final class CReproducer {
     private static final Pattern INCLUDE = Pattern.compile("#include \"(?!protocol)(.*)\"");
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
-    private static final String TAINTING = "(WARNING|BUG|oops|stall)( in .*)?|BUG: Bad page.*";
+    /** The only other report that is sure to taint the kernel. */
+    private static final String BAD_PAGE = "BUG: Bad page";
     private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
     private static final int NODE_MEGABYTES = 192;
     private static final int NAME_LENGTH = 60;
@@ -56,6 +56,7 @@ public final class CReproducer {
             List<Check> checks,
             String gauges,
             String blindSpot,
+ boolean dies,
             List<Setting> settings) {}
 
     private CReproducer() {}
@@ -67,15 +68,16 @@ public final class CReproducer {
         Violation.Mismatch value = failure.mismatch();
         List<Check> checks = value == null ? List.of() : List.of(Check.recorded(program, failure.call(), value));
         String gauge = failure.source() == Failure.Source.LEAK
-                ? row(failure.title().replace("leaked ", ""), cex.pageSize())
+                ? row(failure.subject(), cex.pageSize())
                 : "";
+        boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = switch (failure.source()) {
             case OBSERVATION ->
-                value != null || dies(failure.title()) ? "" : "the counterexample records no value to check";
+                value != null || dies ? "" : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
             case LEAK -> gauge.isEmpty() ? "no counter is known for this leak: use pagetwin replay" : "";
             case CRASH ->
-                failure.title().matches(TAINTING)
+                failure.kind() != Failure.Kind.REPORT || failure.subject().startsWith(BAD_PAGE)
                         ? ""
                         : "this report may not taint the kernel: look for it on the console";
         };
@@ -85,11 +87,14 @@ public final class CReproducer {
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
                             + " changes that, the value may be legal: pagetwin replay judges the whole run.");
         }
+        if (!cex.finding().earlier().isEmpty()) {
+ blindSpot = "the failure needs earlier programs, which only pagetwin replay runs";
+}
         if (failure.sensitive()) {
             notes.add(KernelCexText.SENSITIVE);
         }
         return source(
-                new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot, cex.settings()), notes);
+                new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot, dies, cex.settings()), notes);
     }
 
     /**
@@ -123,7 +128,7 @@ public final class CReproducer {
                         + " one, such as a swap-out. pagetwin replay notices that; this program does not."));
         Translator.caveats(cex, kernel).forEach(caveat -> notes.add("Differs from the model: " + caveat + "."));
         return source(
-                new Test(cex.id(), kernel.pageSize(), program, Expectations.of(program), gauges, blindSpot, List.of()),
+                new Test(cex.id(), kernel.pageSize(), program, Expectations.of(program), gauges, blindSpot, false, List.of()),
                 notes);
     }
 
@@ -136,10 +141,6 @@ public final class CReproducer {
                 && impl.length() == spec.length()
                 && IntStream.range(0, impl.length())
                         .anyMatch(i -> impl.charAt(i) != '0' && impl.charAt(i) != spec.charAt(i));
-    }
-
-    private static boolean dies(String title) {
-        return title.equals("process died");
     }
 
     private static String source(Test test, List<String> notes) {
@@ -255,10 +256,6 @@ public final class CReproducer {
                 %s\t{}
                 };
 
-                /* Runs between repeats, since stale contents do not show in clean memory. */
-                static const struct call scribble[] = {
-                %s};
-
                 /* From 1 on. */
                 static const char *const errno_names[] = {
                 \t%s
@@ -266,7 +263,7 @@ public final class CReproducer {
                 """.formatted(
                 name.substring(0, Math.min(name.length(), NAME_LENGTH)),
                 test.pageSize(),
-                dies(name) ? 1 : 0,
+                test.dies() ? 1 : 0,
                 test.blindSpot(),
                 test.settings().stream()
                         .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
@@ -281,7 +278,6 @@ public final class CReproducer {
                         .collect(Collectors.joining()),
                 test.checks().stream().map(Check::row).collect(Collectors.joining()),
                 test.gauges(),
-                rows(Replayer.scribble(test.program().setup(), test.program().uses(Arg.MTE))),
                 String.join(
                         "\n\t",
                         wrap(Errno.common().stream()

@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.kernel.text;
 
+import dev.pagetwin.spec.syscall.CallType;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Setting;
@@ -47,8 +51,12 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return Setting.parse(ReplayLine.values(replay, "--set"));
     }
 
-    /** The setup, and the calls with their numbers. */
-    public static List<String> listing(Program program) {
+    /** For each program the setup, and the calls with their numbers. */
+    public static List<String> listing(Finding finding) {
+        return finding.programs().stream().flatMap(one -> listing(one).stream()).toList();
+    }
+
+    private static List<String> listing(Program program) {
         List<String> lines = new ArrayList<>(List.of("     " + program.setup()));
         program.calls().forEach(call -> lines.add(String.format(Locale.ROOT, "%3d  %s", lines.size(), call)));
         return lines;
@@ -59,13 +67,16 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         Failure failure = finding.failure();
         List<String> lines = new ArrayList<>(
                 List.of(MAGIC, "kernel    " + kernel, "pagesize  " + pageSize, "replay    " + replay, RULE));
-        lines.addAll(listing(finding.program()));
+        lines.addAll(listing(finding));
         lines.addAll(List.of(
                 RULE,
                 "oracle    " + Output.lower(failure.source()),
                 "failure   " + failure.title(),
                 "call      " + failure.call(),
                 "message   " + failure.message()));
+        if (failure.kind() == Failure.Kind.LEAK) {
+ lines.add("amount    " + failure.amount());
+}
         Violation.Mismatch value = failure.mismatch();
         if (value != null) {
             lines.add("value     " + Output.lower(value.kind()) + " page=" + value.page() + " granule="
@@ -93,8 +104,15 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             String kernel = reader.field("kernel");
             int pageSize = reader.number("pagesize", 1 << 16);
             String replay = reader.field("replay");
-            Program program = reader.program();
-            return new KernelCex(kernel, pageSize, replay, new Finding(program, reader.failure(program)));
+            reader.field(RULE);
+            List<Program> earlier = new ArrayList<>();
+            Program program = reader.program(null);
+            while (!reader.peek().equals(RULE) && reader.line < lines.size()) {
+                earlier.add(program);
+                program = reader.program(program);
+            }
+            reader.field(RULE);
+            return new KernelCex(kernel, pageSize, replay, new Finding(earlier, program, reader.failure(program)));
         } catch (IllegalArgumentException e) {
             throw new BadInput(name + ":" + position.applyAsInt(reader.line) + ": " + e.getMessage());
         }
@@ -129,16 +147,18 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             return Integer.parseInt(text);
         }
 
-        Program program() {
-            field(RULE);
+        /** Up to the next setup. {@code before} is the program that runs before it, or null. */
+        Program program(@Nullable Program before) {
             String first = peek();
             int at = ++line;
             Call setup = Program.parse(first).setup();
+            if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
+                throw new IllegalArgumentException("found " + setup + ", expected cpus and kmem as in the first setup");
+            }
             List<Call> calls = new ArrayList<>();
-            while (line < lines.size() && !peek().equals(RULE)) {
+            while (line < lines.size() && !peek().equals(RULE) && !peek().strip().startsWith(CallType.SETUP.text())) {
                 calls.add(Call.parse(lines.get(line++).replaceFirst("^\\s*\\d+", "")));
             }
-            field(RULE);
             Program program = new Program(setup, calls);
             Memory memory = Memory.initial(setup);
             for (Step step : program.steps()) {
@@ -155,16 +175,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
 
         Failure failure(Program program) {
             Failure.Source source = constant(Failure.Source.values(), field("oracle"));
-            String title = field("failure");
+            Failure titled = Failure.titled(source, field("failure"));
             int call = number("call", program.calls().size());
             String message = field("message");
+            int amount = source == Failure.Source.LEAK ? number("amount", 999_999_999) : 0;
             Violation.Mismatch mismatch = call > 0 && peek().startsWith("value") ? mismatch(field("value")) : null;
             StringJoiner detail = new StringJoiner("\n");
             while (line < lines.size()) {
                 detail.add(peek().replaceFirst("^\\| ?", ""));
                 field("|");
             }
-            return new Failure(source, title, call, message, detail.toString(), mismatch);
+            return new Failure(titled.kind(), titled.subject(), call, message, detail.toString(), mismatch, amount);
         }
 
         private static Violation.Mismatch mismatch(String text) {

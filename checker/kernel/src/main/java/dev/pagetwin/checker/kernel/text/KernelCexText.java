@@ -32,6 +32,11 @@ public final class KernelCexText {
         Failure failure = cex.finding().failure();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         lines.add("");
+        for (Program earlier : cex.finding().earlier()) {
+            lines.add("After this program:");
+            earlier.toString().lines().forEach(line -> lines.addAll(wrap("      ", line)));
+            lines.add("");
+        }
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {

@@ -38,7 +38,7 @@ public final class StepReplay {
 
     private StepReplay() {}
 
-    /** Runs in the runner's current boot. May throw {@link Runner.Crash}. */
+    /** Runs from the initial state. May throw {@link Runner.Crash}. */
     public static Result replay(Runner runner, Capabilities kernel, Counterexample cex) {
         Script script;
         try {
@@ -48,7 +48,7 @@ public final class StepReplay {
         }
         List<String> broken = cex.divergence().broken();
         boolean leaks = broken.stream().anyMatch(LEAKS::contains);
-        Outcome outcome = leaks ? runner.runCheckingLeaks(script.program()) : runner.run(script.program());
+        Outcome outcome = leaks ? runner.check(script.program()) : runner.run(script.program());
         Call setup = script.program().setup();
         if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
             Outcome crowded = runner.run(crowded(script.program()));

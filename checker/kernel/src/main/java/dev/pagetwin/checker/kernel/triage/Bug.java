@@ -1,14 +1,30 @@
 package dev.pagetwin.checker.kernel.triage;
 
 /**
- * The failures of a search that have one signature.
+ * The failures that one signature covers.
  *
- * @param finding the first of them, shrunk unless it was known without that
- * @param confirmed whether that program also fails from a fresh boot
- * @param known whether the baseline or the base kernel has it
+ * @param judgement that of the first of them
  */
-public record Bug(Signature signature, Finding finding, boolean confirmed, boolean known, int count) {
+public record Bug(Signature signature, Judgement judgement, int count) {
+    public Finding finding() {
+        return judgement.finding();
+    }
+
+    public boolean known() {
+        return judgement instanceof Judgement.Known;
+    }
+
+    public boolean isNew() {
+        return judgement instanceof Judgement.New;
+    }
+
+    /** Whether another bug needs no report beside this one. */
+    public boolean covers(Bug other) {
+        return (known() ? other.known() : !other.known() && (isNew() || !other.isNew()))
+                && signature.covers(other.signature);
+    }
+
     public Bug seenAgain(int times) {
-        return new Bug(signature, finding, confirmed, known, count + times);
+        return new Bug(signature, judgement, count + times);
     }
 }

@@ -1,11 +1,64 @@
 package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import java.util.stream.Stream;
 
-/** A program, and how a kernel failed on it. */
-public record Finding(Program program, Failure failure) {
+/**
+ * A program, and how a kernel failed on it. The failure is a function of the kernel and these programs.
+ *
+ * @param earlier the programs that run before it, from the initial state on. Most failures need none.
+ */
+public record Finding(List<Program> earlier, Program program, Failure failure) {
+    public Finding {
+        earlier = List.copyOf(earlier);
+    }
+
+    public Finding(Program program, Failure failure) {
+        this(List.of(), program, failure);
+    }
+
+    /** The earlier programs, and then this one. */
+    public List<Program> programs() {
+        return Stream.concat(earlier.stream(), Stream.of(program)).toList();
+    }
+
     public Signature signature() {
-        return Signature.of(failure, program);
+        return Signature.of(failure, programs());
+    }
+
+    /** To try whether another program fails alike. */
+    Finding with(Program other) {
+        return new Finding(earlier, other, failure);
+    }
+
+    /** To try whether the program fails without the earlier ones. */
+    Finding alone() {
+        return new Finding(program, failure);
+    }
+
+    /** Runs the programs on a kernel. A leak must grow so many times. */
+    Outcome runOn(Runner runner, int leakRuns) {
+        // Only what shows after the calls needs the kernel to settle.
+        return failure.call() == 0 ? runner.check(earlier, program, leakRuns) : runner.run(earlier, program, false);
+    }
+
+    /** This failure as an outcome of these programs has it, or null. */
+    @Nullable
+    Finding in(Outcome outcome) {
+        return outcome.failures().stream()
+                .filter(other -> other.sameAs(failure) && outcome.program().equals(program))
+                .findFirst()
+                .map(same -> new Finding(earlier, program, same))
+                .orElse(null);
+    }
+
+    /** This failure as a kernel shows it on exactly these programs, or null. */
+    public @Nullable Finding repeatedOn(Runner runner) {
+        return in(runOn(runner, Runner.LEAK_RUNS));
     }
 }

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -21,119 +26,127 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** Shrinks a failing program by delta debugging, keeping the title of its failure. */
+/** Shrinks a failing program by delta debugging, keeping its failure the same. */
 public final class Shrinker {
     /** In calls: see {@link Runner#cost()}. */
     private static final long BUDGET = 50_000;
 
     private static final long BUDGET_IF_KNOWN = 2500;
-    private static final int LEAK_REPEATS = 3;
-    private static final int RUNS_IF_FLAKY = 3;
+    /** Enough while shrinking. The result is confirmed with more. */
+    static final int LEAK_RUNS = 2;
+
+    private static final int SHORT = 40;
 
     private final Runner runner;
     private final Capabilities kernel;
     private final Stop stop;
+    private final Predicate<Finding> wanted;
     private final Predicate<Finding> known;
     private final long costAtStart;
-    private final Set<Program> tried = new HashSet<>();
+    private final Set<List<Program>> tried = new HashSet<>();
+
+    /** Each is smaller than the one before it, and has failed. */
+    private final Deque<Finding> failing = new ArrayDeque<>();
+
+    private List<Program> earlier;
     private Program program;
     private Failure failure;
-    private int runs = 1;
 
-    private Shrinker(Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> known) {
-        this.known = known;
+    private Shrinker(
+            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> wanted, Predicate<Finding> known) {
         this.runner = runner;
         this.kernel = kernel;
         this.stop = stop;
+        this.wanted = wanted;
+        this.known = known;
         this.costAtStart = runner.cost();
+        this.earlier = start.earlier();
         this.program = start.program();
         this.failure = start.failure();
     }
 
-    /** The smallest failing program that was reached within a fixed amount of work, or until {@code stop}. */
-    public static Finding shrink(Runner runner, Capabilities kernel, Stop stop, Finding start) {
-        return shrink(runner, kernel, stop, start, any -> false);
-    }
-
-    /** The same, but with much less work for as long as the failure looks like a known one. */
+    /**
+     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. It repeats.
+     *
+     * @param start a finding that repeats
+     * @param wanted a further condition on each smaller finding
+     * @param known whether a finding looks like a known bug, which deserves much less work
+     */
     public static Finding shrink(
-            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> known) {
-        Shrinker shrinker = new Shrinker(runner, kernel, stop, start, known);
+            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> wanted, Predicate<Finding> known) {
+        Shrinker shrinker = new Shrinker(runner, kernel, stop, start, wanted, known);
         shrinker.cutAfterFailure();
-        if (!shrinker.calibrate()) {
-            return new Finding(shrinker.program, shrinker.failure);
-        }
+        shrinker.dropEarlier();
         shrinker.slice();
         shrinker.locate();
         shrinker.calm(0, shrinker.program.calls().size());
         shrinker.dropTypes();
-        Program before;
+        int before;
         do {
-            before = shrinker.program;
-            shrinker.dropSteps();
+            before = shrinker.size();
+            shrinker.dropSteps(() -> shrinker.program, shrinker::attempt);
             shrinker.simplify();
             shrinker.shortCircuit();
-        } while (shrinker.program.calls().size() < before.calls().size());
-        return new Finding(shrinker.program, shrinker.failure);
+            shrinker.dropEarlier();
+            shrinker.shrinkEarlier();
+        } while (shrinker.size() < before);
+        // A cache that is still filling passes for a leak in a few runs.
+        return shrinker.failing.stream()
+                .flatMap(finding -> Stream.ofNullable(finding.repeatedOn(runner)))
+                .findFirst()
+                .orElse(start);
     }
 
-    /** A failure that depends on which page frames it gets needs several runs. Returns whether it comes back at all. */
-    private boolean calibrate() {
-        if (failure.mismatch() == null || failure.crashed() || fails(program) && fails(program)) {
-            return true;
-        }
-        runs = RUNS_IF_FLAKY;
-        return IntStream.range(0, 3 * runs).anyMatch(run -> fails(program)) || program.uses(Arg.RACE);
+    private int size() {
+        return earlier.stream().mapToInt(one -> 1 + one.calls().size()).sum() + program.calls().size();
     }
 
     private boolean attempt(Program edited) {
+        return attempt(earlier, edited);
+    }
+
+    private boolean attempt(List<Program> before, Program edited) {
         long spent = runner.cost() - costAtStart;
         if (spent > BUDGET
-                || spent > BUDGET_IF_KNOWN && known.test(new Finding(program, failure))
+                || spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure))
                 || stop.requested()) {
             return false;
         }
-        Program candidate = edited.defined();
-        if (candidate.calls().isEmpty()
-                || candidate.equals(program)
-                || kernel.lacks(candidate) != null
-                || !tried.add(candidate)) {
+        Finding candidate = new Finding(before, edited.defined(), failure);
+        List<Call> calls = candidate.program().calls();
+        Call boot = Runner.bootSettings(edited.setup());
+        if (calls.isEmpty()
+                || before.equals(earlier) && candidate.program().equals(program)
+                || kernel.lacks(candidate.program()) != null
+                || before.stream().anyMatch(one -> !Runner.bootSettings(one.setup()).equals(boot))
+                || !tried.add(candidate.programs())) {
             return false;
         }
-        if (IntStream.range(0, runs).anyMatch(run -> fails(candidate))) {
+        if (fails(candidate)) {
             return true;
         }
         // An edit moves the window of a race a little. That is worth following in a short program.
-        List<Call> calls = candidate.calls();
         int race = IntStream.range(0, calls.size())
                 .filter(i -> calls.get(i).has(Arg.RACE))
                 .max()
                 .orElse(-1);
         return race >= 0
-                && calls.size() < Math.min(40, program.calls().size())
+                && calls.size() < SHORT
+                && (calls.size() < program.calls().size() || before.size() < earlier.size())
                 && IntStream.of(-250, 250, -700, 700, 1800)
-                        .anyMatch(shift -> fails(candidate.with(
-                                race, call -> call.with(Arg.DELAY, Math.max(0, call.get(Arg.DELAY) + shift)))));
+                        .map(shift -> Math.max(0, Math.min(Arg.DELAY.max(), calls.get(race).get(Arg.DELAY) + shift)))
+                        .anyMatch(delay -> fails(candidate.with(candidate.program().with(race, call -> call.with(Arg.DELAY, delay)))));
     }
 
-    private boolean fails(Program candidate) {
-        Violation.Mismatch mismatch = failure.mismatch();
-        if (mismatch != null
-                && mismatch.kind() == Violation.Kind.WRONG_TAGS
-                && candidate.setup().get(Arg.ORDER) < 7) {
-            runner.run(Replayer.scribble(kernel, candidate.setup()));
-        }
-        if (failure.detail().contains("sys_swapoff")) {
-            // What other candidates left on the swap device must not count for this one.
-            runner.resetSwap(candidate.setup());
-        }
-        boolean leak = failure.source() == Failure.Source.LEAK;
-        Failure found = (leak ? runner.runCheckingLeaks(candidate, LEAK_REPEATS) : runner.run(candidate)).failure();
-        if (found == null || !found.title().equals(failure.title())) {
+    private boolean fails(Finding candidate) {
+        Finding found = candidate.in(candidate.runOn(runner, LEAK_RUNS));
+        if (found == null || !wanted.test(found)) {
             return false;
         }
-        program = candidate;
-        failure = found;
+        failing.push(found);
+        earlier = found.earlier();
+        program = found.program();
+        failure = found.failure();
         cutAfterFailure();
         return true;
     }
@@ -142,10 +155,38 @@ public final class Shrinker {
         return attempt(Program.of(program.setup(), steps));
     }
 
-    /** Later calls cannot have caused a wrong observation, so this needs no run. */
+    private void dropEarlier() {
+        if (earlier.isEmpty() || attempt(List.of(), program)) {
+            return;
+        }
+        for (int i = earlier.size() - 1; i >= 0; i--) {
+            // The kernel may notice only at the next swapoff what a program has left on the swap device.
+            Program culprit = earlier.get(i);
+            List<Call> calls = new ArrayList<>(culprit.calls());
+            calls.add(culprit.setup().as(CallType.SWAPOFF));
+            if (failure.crashed() && attempt(List.of(), new Program(culprit.setup(), calls))) {
+                return;
+            }
+            List<Program> fewer = new ArrayList<>(earlier);
+            fewer.remove(i);
+            attempt(fewer, program);
+        }
+    }
+
+    private void shrinkEarlier() {
+        for (int i = 0; i < earlier.size(); i++) {
+            int index = i;
+            dropSteps(() -> earlier.get(index), shorter -> {
+                List<Program> edited = new ArrayList<>(earlier);
+                edited.set(index, shorter.defined());
+                return attempt(edited, program);
+            });
+        }
+    }
+
     private void cutAfterFailure() {
         if (failure.call() > 0) {
-            program = Slice.through(program, failure.call());
+            attempt(Slice.through(program, failure.call()));
         }
     }
 
@@ -155,7 +196,7 @@ public final class Shrinker {
             int middle = (passing + program.steps().size()) / 2;
             passing = attemptSteps(program.steps().subList(0, middle)) ? passing : middle;
         }
-        if (failure.call() == 0) {
+        if (failure.call() == 0 && !program.calls().isEmpty()) {
             attempt(Slice.of(
                     program, program.calls().get(program.calls().size() - 1).range()));
         }
@@ -182,10 +223,6 @@ public final class Shrinker {
     }
 
     private void dropTypes() {
-        // Each success costs a boot if the kernel crashes, so then the big cuts come first.
-        if (failure.crashed()) {
-            return;
-        }
         for (CallType type : program.calls().stream()
                 .map(Call::type)
                 .distinct()
@@ -201,12 +238,12 @@ public final class Shrinker {
     }
 
     /** The first step maps the memory that all others use, so it is only dropped alone. */
-    private void dropSteps() {
-        for (int size = Math.max(1, program.steps().size() / 2); size > 0; size /= 2) {
-            for (int at = size == 1 ? 0 : 1; at < program.steps().size(); ) {
-                List<Step> steps = new ArrayList<>(program.steps());
+    private void dropSteps(Supplier<Program> current, Predicate<Program> attempt) {
+        for (int size = Math.max(1, current.get().steps().size() / 2); size > 0; size /= 2) {
+            for (int at = size == 1 ? 0 : 1; at < current.get().steps().size(); ) {
+                List<Step> steps = new ArrayList<>(current.get().steps());
                 steps.subList(at, Math.min(steps.size(), at + size)).clear();
-                at += attemptSteps(steps) ? 0 : size;
+                at += attempt.test(Program.of(current.get().setup(), steps)) ? 0 : size;
             }
         }
     }

@@ -22,9 +22,17 @@ import java.util.TreeSet;
 public record Signature(String title, SortedSet<String> traits) {
     private static final String WITH = " with ";
 
-    public static Signature of(Failure failure, Program program) {
-        return new Signature(
-                failure.title(), failure.source() == Failure.Source.CRASH ? new TreeSet<>() : traits(program));
+    /** The signature that covers every failure with this title. */
+    public static Signature of(Failure failure) {
+        return new Signature(failure.title(), new TreeSet<>());
+    }
+
+    static Signature of(Failure failure, List<Program> programs) {
+        SortedSet<String> traits = new TreeSet<>();
+        if (failure.source() != Failure.Source.CRASH) {
+            programs.forEach(program -> traits.addAll(traits(program)));
+        }
+        return new Signature(failure.title(), traits);
     }
 
     public static SortedSet<String> traits(Program program) {

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The plugin ends QEMU when its pipe closes, so no guest outlives this process, however that ends.
  */
-public final class Guest implements AutoCloseable {
+final class Guest implements AutoCloseable {
     /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
     private static final Duration SILENCE = Duration.ofMinutes(5);
 
@@ -45,7 +45,7 @@ public final class Guest implements AutoCloseable {
     }
 
     /** Boots until the executor is ready, or the kernel has failed: see {@link #bootTrace()}. */
-    public static Guest boot(VmConfig config) {
+    static Guest boot(VmConfig config) {
         Guest guest;
         try {
             guest = new Guest(config.host().sandbox(), new ProcessBuilder(config.confinedCommand()).start());
@@ -56,12 +56,12 @@ public final class Guest implements AutoCloseable {
         return guest;
     }
 
-    public Trace bootTrace() {
+    Trace bootTrace() {
         return boot;
     }
 
     /** In bytes. */
-    public int pageSize() {
+    int pageSize() {
         return pageSize;
     }
 
@@ -71,23 +71,8 @@ public final class Guest implements AutoCloseable {
     }
 
     /** False after a panic or a stall, until a restore. */
-    public boolean alive() {
+    boolean alive() {
         return !closed && !stopped;
-    }
-
-    /** Runs a program; with {@code profile} it also records the preemption points of each call. */
-    public Trace run(Program program, boolean profile) {
-        return exchange(Protocol.run(program, profile, Protocol.NO_CALL), new Trace());
-    }
-
-    /** Lets the kernel finish deferred work and drain its caches. */
-    public Trace settle() {
-        return exchange(Protocol.request(Protocol.Request.SETTLE, 0), new Trace());
-    }
-
-    /** Reads a file of the guest; its text is empty if there is none. */
-    public Trace read(String path) {
-        return exchange(Protocol.read(path), new Trace());
     }
 
     void restore(Protocol.Snapshot snapshot) {

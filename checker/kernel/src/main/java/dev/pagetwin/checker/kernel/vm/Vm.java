@@ -13,6 +13,11 @@ public interface Vm extends AutoCloseable {
     interface Image {
         /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
         Vm boot(Call setup);
+
+        /** Why runs on two CPUs would not repeat, or null if they do. */
+        default @Nullable String oneCpuBecause() {
+            return null;
+        }
     }
 
     /** What the boot reported, which may be a crash. */

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.spec.syscall.Errno;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.nio.file.Path;
@@ -95,6 +100,19 @@ public record VmConfig(
     @Override
     public Vm boot(Call setup) {
         return QemuVm.boot(forSetup(setup));
+    }
+
+    @Override
+    public @Nullable String oneCpuBecause() {
+        QemuVersion qemu = host.qemuVersion();
+        return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
+    }
+
+    /** The settings that a kernel did not take at its boot, each with the name of the error. */
+    public Map<Setting, String> refusedSettings(Vm vm) {
+        Map<Setting, String> refused = new LinkedHashMap<>();
+        vm.bootTrace().refusedSettings().forEach((index, result) -> refused.put(settings.get(index), Errno.text(result)));
+        return refused;
     }
 
     /** {@link #command} in the sandbox. */

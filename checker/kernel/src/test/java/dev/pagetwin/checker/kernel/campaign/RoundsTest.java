@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.campaign;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -82,14 +84,14 @@ class RoundsTest {
             Finding finding = new Finding(
                     program,
                     new Failure(
-                            Failure.Source.OBSERVATION,
+                            Failure.Kind.LOST_DATA,
                             "bug " + hash,
                             3,
                             "",
                             "two\nlines",
-                            new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(5L))));
+                            new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(5L)), 0));
             return new Search.Result(
-                    List.of(new Bug(finding.signature(), finding, true, false, 1)),
+                    List.of(new Bug(finding.signature(), new Judgement.New(finding), 1)),
                     statistics,
                     BitSet.valueOf(new long[] {hash}),
                     new Corpus(

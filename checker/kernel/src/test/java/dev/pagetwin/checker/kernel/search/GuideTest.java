@@ -22,7 +22,7 @@ class GuideTest {
 
     private void run(int times, int... instructions) {
         for (int i = 0; i < times; i++) {
-            guide.learn(new Outcome(PROGRAM, Traces.ran(instructions), 3, null, null));
+            guide.learn(new Outcome(PROGRAM, Traces.ran(instructions), 3, List.of(), null));
         }
     }
 
@@ -91,7 +91,7 @@ class GuideTest {
     void aCallIsFavouredUntilItStopsReachingNewCode() {
         Program program = Program.parse("setup; compact");
         for (int i = 0; i < 10; i++) {
-            guide.learn(new Outcome(program, Traces.ran(10), 1, null, null));
+            guide.learn(new Outcome(program, Traces.ran(10), 1, List.of(), null));
         }
         assertThat(guide.promising(program.setup())).contains(CallType.KSM).doesNotContain(CallType.COMPACT);
         assertThat(guide.promising(Call.parse("setup order=2"))).contains(CallType.COMPACT);
@@ -100,7 +100,7 @@ class GuideTest {
     @Test
     void noProgramIsKeptThatMayHaveCrashedTheKernel() {
         guide.learn(
-                new Outcome(PROGRAM, Traces.ran(10, 20, 30), 3, Failure.of(Failure.Source.CRASH, "oops", 0, ""), null));
+                new Outcome(PROGRAM, Traces.ran(10, 20, 30), 3, List.of(Failure.of(Failure.Kind.OOPS, 0, "")), null));
         assertThat(lengths()).isEmpty();
     }
 }

@@ -16,7 +16,7 @@ class SchedulesTest {
     private final Schedules schedules = new Schedules(new Dice(1));
 
     private static Outcome profile(String text) {
-        return new Outcome(Program.parse(text), Traces.ran(1, 2, 3), 3, null, null);
+        return new Outcome(Program.parse(text), Traces.ran(1, 2, 3), 3, List.of(), null);
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CReproducerTest {
     private static String source(Failure.Source source, String title) {
-        return CReproducer.of(KernelCexTest.cex(new Failure(source, title, 0, title, "", null)));
+        return CReproducer.of(KernelCexTest.cex(Failure.titled(source, title)));
     }
 
     private static String checks(String program) {

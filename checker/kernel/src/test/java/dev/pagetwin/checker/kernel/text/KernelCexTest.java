@@ -19,8 +19,7 @@ class KernelCexTest {
     static final Program RACE =
             Program.parse("setup pages=2; mmap len=2 mte=yes; stg tag=3; migrate len=2 node=1 race=1 delay=900; ldg");
     static final Violation.Mismatch LOST = new Violation.Mismatch(Violation.Kind.LOST_TAGS, 0, 0, 0, List.of(3L));
-    static final KernelCex CEX = cex(new Failure(
-            Failure.Source.OBSERVATION, "lost tags", 4, "read tag 0, expected 3", "Call trace:\n\n f+0x4", LOST));
+    static final KernelCex CEX = cex(new Failure(Failure.Kind.LOST_TAGS, "", 4, "read tag 0, expected 3", "Call trace:\n\n f+0x4", LOST, 0));
 
     static KernelCex cex(Failure failure) {
         return new KernelCex("6.12", 4096, "pagetwin replay a.cex", new Finding(RACE, failure));
@@ -33,8 +32,8 @@ class KernelCexTest {
     @Test
     void roundTrips() {
         assertThat(KernelCex.parse("a", CEX.print())).isEqualTo(CEX);
-        for (Failure.Source source : Failure.Source.values()) {
-            KernelCex cex = cex(new Failure(source, "title", 0, "message", "", null));
+        for (Failure.Kind kind : Failure.Kind.values()) {
+            KernelCex cex = cex(new Failure(kind, kind.compareTo(Failure.Kind.LEAK) < 0 ? "" : "subject", 0, "message", "", null, kind == Failure.Kind.LEAK ? 4 : 0));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
         }
     }
@@ -99,7 +98,7 @@ class KernelCexTest {
     @Test
     void textHasNoLongLineOrControlCharacter() {
         String hostile = "\u001b[2J" + "x".repeat(200);
-        assertThat(KernelCexText.lines(cex(new Failure(Failure.Source.CRASH, hostile, 0, hostile, hostile, null))))
+        assertThat(KernelCexText.lines(cex(new Failure(Failure.Kind.REPORT, hostile, 0, hostile, hostile, null, 0))))
                 .allMatch(line -> line.matches("[ -~]{0,78}"));
     }
 }

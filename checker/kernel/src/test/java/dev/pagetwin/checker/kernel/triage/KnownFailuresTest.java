@@ -17,12 +17,11 @@ import org.junit.jupiter.api.Test;
 class KnownFailuresTest {
     private static Failure observed(Violation.Kind kind) {
         return new Failure(
-                Failure.Source.OBSERVATION,
-                Output.lower(kind).replaceAll("[_-]", " "),
+                Failure.Kind.valueOf(kind.name()), "",
                 1,
                 "",
                 "",
-                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)));
+                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)), 0);
     }
 
     @Test

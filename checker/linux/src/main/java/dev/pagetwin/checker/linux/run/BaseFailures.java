@@ -23,13 +23,16 @@ final class BaseFailures {
 
     private static final String SEPARATOR = "\f\n";
 
+    /** Raised when the same programs no longer give the same failures. */
+    private static final int FORMAT = 2;
+
     private BaseFailures() {}
 
     /** Returns null if the base could not be searched. */
     static @Nullable List<KernelCex> of(Build build, KernelTarget base, RunContext context) {
         Path directory = build.directory().resolve("failures");
         Path file = directory.resolve(Integer.toHexString(
-                Objects.hash(base.vm().command(), base.vm().settings().toString(), base.regressions())));
+                Objects.hash(FORMAT, base.vm().command(), base.vm().settings().toString(), base.regressions())));
         try {
             return Stream.of(Files.readString(file).split(SEPARATOR))
                     .filter(text -> !text.isEmpty())
@@ -49,7 +52,7 @@ final class BaseFailures {
                 Baseline.NONE,
                 context.errors());
         List<KernelCex> found = new ArrayList<>();
-        List<TestResult> problems = KernelRun.run(base, own, run -> found.addAll(run.survey()))
+        List<TestResult> problems = KernelRun.run(base, own, new KernelSummary(false), run -> found.addAll(run.survey()))
                 .result()
                 .tests();
         if (!problems.isEmpty() || context.stop().requested()) {

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.spec.syscall.Program;
+
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
@@ -20,6 +22,7 @@ public final class KernelCexJson {
         json.addProperty("kernel", cex.kernel());
         json.addProperty("pageSize", cex.pageSize());
         json.addProperty("replay", cex.replay());
+        json.add("earlier", Json.strings(cex.finding().earlier().stream().map(Program::toString).toList()));
         json.add("setup", call(cex.finding().program().setup()));
         json.add("calls", Json.array(cex.finding().program().calls(), KernelCexJson::call));
         json.add("failure", failure(cex.finding().failure()));
@@ -39,6 +42,7 @@ public final class KernelCexJson {
     private static JsonObject failure(Failure failure) {
         JsonObject json = new JsonObject();
         json.addProperty("oracle", Output.lower(failure.source()));
+        json.addProperty("kind", Output.lower(failure.kind()));
         json.addProperty("title", failure.title());
         json.addProperty("call", failure.call());
         json.addProperty("message", failure.message());

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -37,7 +39,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
                 Locale.ROOT,
                 "%.60s-%08x",
                 finding.failure().title().toLowerCase(Locale.ROOT).replaceAll("\\W+", "-"),
-                finding.program().toString().hashCode());
+                finding.programs().toString().hashCode());
     }
 
     Path path(Finding finding, String fileName) {
@@ -72,7 +74,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
 
     /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */
     KernelFailures of(Bug bug) {
-        return new KernelFailures(target, kernel, context, target.base() != null && bug.confirmed() && !bug.known());
+        return new KernelFailures(target, kernel, context, target.base() != null && bug.isNew());
     }
 
     TestResult replayed(String name, Bug bug) {
@@ -108,20 +110,23 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
     private TestResult result(String name, Bug bug) {
         Finding finding = bug.finding();
         Failure failure = finding.failure();
-        boolean certain = bug.confirmed() || bug.known();
-        String seed = target.search().repeatable(context) ? ", found with --seed " + context.seed() : "";
-        String note = certain
-                ? ""
-                : "; not confirmed" + (target.base() == null ? "" : " as new") + " from a fresh boot" + seed;
-        // Without a reproducer, a pass of the base does not show that the patch is the cause.
-        Verdict verdict = certain || target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
+        String note = "";
+        Verdict verdict = Verdict.FAIL;
+        if (bug.judgement() instanceof Judgement.Known known) {
+            note = "; known by rule " + known.rule().text();
+        } else if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
+            String seed = target.search().repeatable(context) ? "; found with --seed " + context.seed() : "";
+            note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": " + unconfirmed.why().text() + seed;
+            // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
+            verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
+        }
         TestResult test = withheld(finding)
                 ? TestResult.of(name, verdict, failure.title() + note)
                         .withSignature(bug.signature().title())
                         .withDetail(ADVICE)
                 : TestResult.of(name, verdict, failure.text() + note)
                         .withSignature(bug.signature().toString())
-                        .withDetail(String.join("\n", KernelCex.listing(finding.program())) + "\n" + failure.detail());
+                        .withDetail(String.join("\n", KernelCex.listing(finding)) + "\n" + failure.detail());
         return bug.known() ? test.asKnown() : test;
     }
 }

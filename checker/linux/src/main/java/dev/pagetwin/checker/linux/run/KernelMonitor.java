@@ -84,7 +84,7 @@ final class KernelMonitor implements Search.Monitor {
     @Override
     public synchronized void found(Bug bug) {
         if (!bug.known()) {
-            failed |= bug.confirmed();
+            failed |= bug.isNew();
             write(failures.of(bug), bug.finding(), interimFile(bug), interim);
         }
     }

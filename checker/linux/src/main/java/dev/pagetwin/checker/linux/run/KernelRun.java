@@ -1,5 +1,11 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.triage.Judge;
+import dev.pagetwin.checker.kernel.triage.Judgement;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.triage.Timing;
+
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -13,7 +19,6 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Replayer;
 import dev.pagetwin.checker.kernel.triage.Shrinker;
 import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -43,64 +48,78 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class KernelRun {
     static final long DEFAULT_CALLS = 100_000;
 
+    /** The name of the test that fails if the kernel crashes with no program running. */
+    static final String BOOT = "boot";
+
     /**
      * The outcome of a command.
      *
      * @param kernel null if it did not boot
      * @param coverage the instructions that ran in boots, probes, replays and the search
-     * @param regressions the confirmed failures that the base does not have, by the name of their test
+     * @param regressions the new failures, by the name of their test
      */
     record Done(RunResult result, @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions) {}
 
     private final KernelTarget target;
     private final RunContext context;
     private final Runner runner;
+    private final @Nullable Runner base;
     private final Campaign campaign;
     private final KernelSummary summary;
     private final KernelFailures failures;
+    private final Judge judge;
     private final Map<String, Finding> regressions = new LinkedHashMap<>();
-    private final Set<Signature> unfixed = new HashSet<>();
+    private final List<Bug> reported = new ArrayList<>();
 
     private KernelRun(
-            KernelTarget target, RunContext context, Runner runner, Campaign campaign, KernelSummary summary) {
+            KernelTarget target, RunContext context, Runner runner, @Nullable Runner base, Campaign campaign, KernelSummary summary) {
         this.target = target;
         this.context = context;
         this.runner = runner;
+        this.base = base;
         this.campaign = campaign;
         this.summary = summary;
         this.failures = new KernelFailures(target, campaign.kernel(), context, false);
+        this.judge = new Judge(runner, campaign.kernel(), base, campaign.baseline(), context.stop());
     }
 
-    /** Boots and probes the kernel, and runs the command if the kernel can be tested. */
-    static Done run(KernelTarget target, RunContext context, Consumer<KernelRun> command) {
-        return run(target, context, new KernelSummary(target.verbose()), command);
+    /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */
+    static Done run(KernelTarget target, RunContext context, KernelSummary summary, Consumer<KernelRun> command) {
+        try (Runner runner = new Runner(target.vm())) {
+            return run(target, runner, null, context, summary, command);
+        }
     }
 
-    /** Adds to a summary that has been begun. */
-    static Done run(KernelTarget target, RunContext given, KernelSummary summary, Consumer<KernelRun> command) {
+    /** The same on the caller's runners of the target's kernel and of its base. */
+    static Done run(
+            KernelTarget target, Runner runner, @Nullable Runner base, RunContext given, KernelSummary summary, Consumer<KernelRun> command) {
         RunContext context = OverallProgress.in(given);
-        Runner runner = new Runner(target.vm());
         KernelRun run = null;
         Capabilities kernel = null;
-        try (runner) {
+        try {
             context.progress().at("booting", 0, 0);
-            runner.refusedSettings().forEach((setting, error) -> {
+            target.vm().refusedSettings(runner.vm()).forEach((setting, error) -> {
                 throw new BadInput("--set " + setting + ": the kernel returns " + error
                         + (error.equals("ENOENT")
                                 ? ", expected a file that it has"
                                 : ", expected a value that it takes"));
             });
+            String slow = runner.vm().slowBecause();
+            if (slow != null) {
+                summary.line("note", "each return to the initial state costs a boot: " + slow);
+            }
             kernel = Probe.features(runner);
             if (summary.testable(kernel)) {
                 Campaign campaign = new Campaign(
                         target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base(), true);
-                run = new KernelRun(target, context, runner, campaign, summary);
+                run = new KernelRun(target, context, runner, base, campaign, summary);
                 command.accept(run);
+                summary.known(run.reported);
             }
         } catch (GuestException e) {
             summary.add(guestError(String.valueOf(e.getMessage()), context));
         } catch (Runner.Crash crash) {
-            summary.add(TestResult.of("boot", Verdict.FAIL, crash.failure().text())
+            summary.add(TestResult.of(BOOT, Verdict.FAIL, crash.failure().text())
                     .withSignature("boot: " + crash.failure().title())
                     .withDetail(crash.failure().detail()));
             // A baseline may accept the crash, but that must not make the run pass.
@@ -143,7 +162,6 @@ final class KernelRun {
         List<TestResult> replayed =
                 replayAll(target.regressions().stream().map(KernelInput::read).toList(), true);
         summary.replayed(replayed);
-        runner.close();
         if (failedFast()) {
             summary.line(KernelSummary.SKIPPED, "the search, because of --fail-fast");
             return;
@@ -169,10 +187,13 @@ final class KernelRun {
         if (search.errors().isEmpty() && context.stop().requested()) {
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
         }
+        boolean failed = search.bugs().stream().anyMatch(Bug::isNew);
         for (Bug bug : search.bugs()) {
-            if (bug.known()
-                    || regressions.values().stream()
-                            .noneMatch(seen -> seen.signature().covers(bug.signature()))) {
+            // --fail-fast interrupts the work on other failures.
+            boolean cutShort = failed && !context.stop().requested()
+                    && bug.judgement() instanceof Judgement.Unconfirmed unconfirmed
+                    && unconfirmed.why() == Judgement.Reason.INTERRUPTED;
+            if (!cutShort && (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug)))) {
                 summary.add(noted(bug, failures.found(bug)));
             }
         }
@@ -195,28 +216,21 @@ final class KernelRun {
     }
 
     private TestResult noted(Bug bug, TestResult test) {
-        unfixed.add(bug.finding().signature());
+        reported.add(bug);
         if (failures.of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
         }
         return test;
     }
 
-    /** Every failure of the regression tests and of a default search that reproduces from a fresh boot. */
+    /** Every failure of the regression tests and of a default search that repeats. */
     List<KernelCex> survey() {
-        runner.close();
         List<Finding> found = new ArrayList<>();
         OverallProgress.stage(context, 0.1);
         for (int i = 0; i < target.regressions().size() && !context.stop().requested(); i++) {
             context.progress().at("replaying", i, target.regressions().size());
-            Finding finding = replayOn(
-                            runner, KernelInput.read(target.regressions().get(i)))
-                    .finding();
-            if (finding != null) {
-                found.add(finding);
-            }
+            Stream.ofNullable(replayOn(runner, KernelInput.read(target.regressions().get(i))).finding()).forEach(found::add);
         }
-        runner.close();
         KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
         Search.Engine engine = target.search().engine(target.search().width(context));
         OverallProgress.stage(context, 1);
@@ -224,36 +238,28 @@ final class KernelRun {
         monitor.end(search);
         search.errors().forEach(error -> summary.add(guestError(error, context)));
         search.bugs().forEach(bug -> found.add(bug.finding()));
-        List<KernelCex> confirmed = new ArrayList<>();
-        for (Finding finding : found) {
-            Finding again = context.stop().requested() ? null : reproduce(runner, finding);
-            if (again != null) {
-                confirmed.add(failures.cex(again, Path.of(KernelFailures.name(again) + Counterexamples.ENDING)));
-            }
-        }
-        return confirmed;
+        return found.stream()
+                .takeWhile(any -> !context.stop().requested())
+                .flatMap(finding -> Stream.ofNullable(finding.repeatedOn(runner)))
+                .map(again -> failures.cex(again, Path.of(KernelFailures.name(again) + Counterexamples.ENDING)))
+                .toList();
     }
 
     /** Reports which failures of the base are gone, unless the patch has failed. */
     void findFixed(Supplier<List<KernelCex>> ofBase) {
         if (regressions.isEmpty() && !context.stop().requested()) {
-            summary.fixed(ofBase.get().stream()
-                    .filter(cex -> !stillFails(cex.finding())
-                            && replayCalls(runner, cex).verdict() == Verdict.PASS)
-                    .map(KernelCex::finding)
-                    .toList());
+            summary.fixed(ofBase.get().stream().flatMap(cex -> fixed(cex.finding())).toList());
         }
     }
 
-    /** Most failures are not fixed, and showing that needs no fresh boot. */
-    private boolean stillFails(Finding finding) {
-        if (unfixed.contains(finding.signature())) {
-            return true;
+    /** A fix is a failure that would be new if the patch were taken back, and that this run has not met elsewhere. */
+    private Stream<Finding> fixed(Finding ofBase) {
+        Runner unpatched = base;
+        if (unpatched == null || !PatchVerdict.canShowFix(ofBase) || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))) {
+            return Stream.empty();
         }
-        Failure failure = campaign.kernel().lacks(finding.program()) == null
-                ? runner.runCheckingLeaks(finding.program()).failure()
-                : null;
-        return failure != null && failure.title().equals(finding.failure().title());
+        Judge reversed = new Judge(unpatched, campaign.kernel(), runner, campaign.baseline(), context.stop());
+        return reversed.judge(ofBase, true) instanceof Judgement.New gone ? Stream.of(gone.finding()) : Stream.empty();
     }
 
     void replay(List<KernelInput> inputs) {
@@ -263,121 +269,61 @@ final class KernelRun {
 
     /** In a check, regressions are shrunk, and the result of a possible security bug does not name its file. */
     private List<TestResult> replayAll(List<KernelInput> inputs, boolean check) {
-        // Probing has enabled zswap, which lasts for the boot.
-        runner.close();
         List<TestResult> tests = new ArrayList<>();
         List<Finding> fixed = new ArrayList<>();
-        VmConfig baseVm = target.base();
-        try (@Nullable Runner base = baseVm == null ? null : new Runner(baseVm)) {
-            for (int i = 0; i < inputs.size() && !context.stop().requested() && !failedFast(); i++) {
-                KernelInput input = inputs.get(i);
-                context.progress().at("replaying", i, inputs.size());
-                StepReplay.Result result = replayOn(runner, input);
-                Finding finding = result.finding();
-                TestResult test = TestResult.of(input.name(), result.verdict(), result.message());
-                if (finding != null) {
-                    test = failed(input, finding, base, check);
-                } else if (base != null && !check && result.verdict() == Verdict.PASS) {
-                    Finding before = replayOn(base, input).finding();
-                    if (before != null && PatchVerdict.canShowFix(before)) {
-                        fixed.add(before);
-                    }
-                }
-                tests.add(test);
-                summary.add(test);
+        Runner unpatched = base;
+        for (int i = 0; i < inputs.size() && !context.stop().requested() && !failedFast(); i++) {
+            KernelInput input = inputs.get(i);
+            context.progress().at("replaying", i, inputs.size());
+            StepReplay.Result result = replayOn(runner, input);
+            Finding finding = result.finding();
+            TestResult test = TestResult.of(input.name(), result.verdict(), result.message());
+            if (finding != null) {
+                test = failed(input, finding, check);
+            } else if (unpatched != null && !check && result.verdict() == Verdict.PASS) {
+                Stream.ofNullable(replayOn(unpatched, input).finding()).flatMap(this::fixed).forEach(fixed::add);
             }
+            tests.add(test);
+            summary.add(test);
         }
         summary.fixed(fixed);
         return tests;
     }
 
-    private TestResult failed(KernelInput input, Finding finding, @Nullable Runner base, boolean check) {
-        String title = finding.failure().title();
-        Bug bug;
-        if (base == null || failsAlike(finding, replayOn(base, input).finding())) {
-            bug = new Bug(finding.signature(), finding, true, base != null || listed(finding), 1);
-        } else if (check
-                && regressions.values().stream()
-                        .anyMatch(seen -> seen.failure().title().equals(title))) {
-            // One bug fails many files: the first one is shrunk and reported in full.
-            return failures.replayed(
-                            failures.withheld(finding) ? KernelFailures.name(finding) : input.name(),
-                            new Bug(finding.signature(), finding, true, false, 1))
-                    .withDetail("");
-        } else {
-            bug = triage(finding, base, check);
+    private TestResult failed(KernelInput input, Finding finding, boolean check) {
+        // One bug fails many files: only the first is shrunk and reported in full.
+        boolean repeated = check && regressions.values().stream().anyMatch(seen -> seen.failure().sameAs(finding.failure()));
+        Judgement judgement = judge.judge(finding, check && base != null && !repeated);
+        Bug bug = new Bug(judgement.finding().signature(), judgement, 1);
+        boolean secret = check && failures.of(bug).withheld(bug.finding());
+        if (repeated && bug.isNew()) {
+            return failures.replayed(input.name(), bug).withDetail("");
         }
-        return noted(
-                bug,
-                check && (failures.withheld(bug.finding()) || base != null && !bug.known())
-                        ? failures.found(bug)
-                        : failures.replayed(input.name(), bug));
-    }
-
-    /** Compares both kernels from a fresh boot. The baseline only excuses a failure that does not reproduce. */
-    private Bug triage(Finding raw, Runner base, boolean shrink) {
-        Finding confirmed = reproduce(runner, raw);
-        if (confirmed == null) {
-            return new Bug(raw.signature(), raw, false, listed(raw), 1);
-        }
-        boolean known = failsAlike(confirmed, reproduce(base, confirmed));
-        if (shrink && !known) {
-            context.progress().at("shrinking", 0, 0);
-            Finding shrunk = reproduce(runner, Shrinker.shrink(runner, campaign.kernel(), context.stop(), confirmed));
-            // Shrinking can slip into a bug of the base.
-            if (shrunk != null && reproduce(base, shrunk) == null) {
-                confirmed = shrunk;
-            }
-        }
-        return new Bug(confirmed.signature(), confirmed, true, known, 1);
-    }
-
-    private boolean listed(Finding finding) {
-        return campaign.baseline().stream().anyMatch(known -> known.covers(finding.signature()));
-    }
-
-    /** Runs a failing program in a boot of its own. */
-    private @Nullable Finding reproduce(Runner guest, Finding finding) {
-        guest.close();
-        Outcome outcome = Replayer.replay(guest, campaign.kernel(), finding);
-        guest.close();
-        Failure failure = outcome.failure();
-        return failure == null ? null : new Finding(outcome.program(), failure);
-    }
-
-    private static boolean failsAlike(Finding finding, @Nullable Finding onBase) {
-        return onBase != null && finding.failure().excusedBy(onBase.failure());
+        return noted(bug, secret || check && base != null && !bug.known() ? failures.found(bug) : failures.replayed(input.name(), bug));
     }
 
     private StepReplay.Result replayOn(Runner guest, KernelInput input) {
-        StepReplay.Result result = input instanceof KernelInput.Steps steps
-                ? StepReplay.replay(guest, campaign.kernel(), steps.cex())
-                : replayCalls(guest, ((KernelInput.Calls) input).cex());
-        Finding finding = result.finding();
-        if (finding != null && finding.failure().source() == Failure.Source.CRASH) {
-            guest.close();
-        }
-        return result;
-    }
-
-    private StepReplay.Result replayCalls(Runner guest, KernelCex cex) {
         Capabilities kernel = campaign.kernel();
-        Feature missing = kernel.lacks(cex.finding().program());
-        if (missing != null) {
-            return skip("needs " + missing.text() + ": " + kernel.missing().get(missing));
+        if (input instanceof KernelInput.Steps steps) {
+            return StepReplay.replay(guest, kernel, steps.cex());
+        }
+        KernelCex cex = ((KernelInput.Calls) input).cex();
+        for (Program program : cex.finding().programs()) {
+            Feature missing = kernel.lacks(program);
+            if (missing != null) {
+                return skip("needs " + missing.text() + ": " + kernel.missing().get(missing));
+            }
         }
         if (cex.pageSize() != kernel.pageSize()) {
             return skip("needs pages of " + cex.pageSize() / 1024 + " KB");
         }
-        // The file was confirmed from a fresh boot.
-        guest.close();
-        Outcome outcome = Replayer.replay(guest, kernel, cex.finding());
+        Outcome outcome = Timing.replay(guest, cex.finding());
         Failure failure = outcome.failure();
         String abandoned = outcome.abandoned();
         if (failure != null) {
-            return new StepReplay.Result(Verdict.FAIL, failure.text(), new Finding(outcome.program(), failure));
+            return new StepReplay.Result(Verdict.FAIL, failure.text(), new Finding(cex.finding().earlier(), outcome.program(), failure));
         }
-        if (cex.finding().failure().title().endsWith(" objects") && !kernel.countsSlabs()) {
+        if (!kernel.countsSlabs() && Gauge.named(cex.finding().failure().subject(), cex.pageSize()).filter(Gauge::slab).isPresent()) {
             return skip(KernelSummary.NO_SLABS);
         }
         return abandoned == null
@@ -400,34 +346,27 @@ final class KernelRun {
             return;
         }
         context.progress().at("shrinking", 0, 0);
-        Finding shrunk = Shrinker.shrink(runner, campaign.kernel(), context.stop(), start);
-        Finding confirmed = replayCalls(runner, failures.cex(shrunk, file)).finding();
-        if (confirmed == null) {
-            summary.add(TestResult.of(
-                    input.name(),
-                    Verdict.INCONCLUSIVE,
-                    "not written: the shrunk program does not fail from a fresh boot"));
-            return;
+        Judgement judgement = judge.judge(start, base != null);
+        // The judge spends little on a known bug, but here the user has asked for it.
+        Finding shrunk = base != null && judgement instanceof Judgement.New
+                ? judgement.finding()
+                : Shrinker.shrink(runner, campaign.kernel(), context.stop(), start, any -> true, any -> false);
+        if (base != null) {
+            summary.line("base", judgement instanceof Judgement.Known known
+                    ? known.rule().text()
+                    : judgement instanceof Judgement.Unconfirmed doubt ? doubt.why().text() : "does not have this failure");
         }
-        KernelFailures rules = failures;
-        VmConfig baseVm = target.base();
-        if (baseVm != null) {
-            try (Runner base = new Runner(baseVm)) {
-                boolean known = failsAlike(confirmed, reproduce(base, confirmed));
-                summary.line("base", known ? "fails on the shrunk program too" : "does not have this failure");
-                rules = failures.of(new Bug(confirmed.signature(), confirmed, true, known, 1));
-            }
-        }
+        KernelFailures rules = failures.of(new Bug(shrunk.signature(), judgement, 1));
         Path output = rules.path(
-                confirmed,
+                shrunk,
                 file.toString().equals("-")
-                        ? KernelFailures.name(confirmed) + Counterexamples.ENDING
+                        ? KernelFailures.name(shrunk) + Counterexamples.ENDING
                         : String.valueOf(file.getFileName()));
-        String message = confirmed.program().calls().size() + " calls, was "
+        String message = shrunk.program().calls().size() + " calls, was "
                 + start.program().calls().size();
-        if (rules.write(confirmed, output)) {
+        if (rules.write(shrunk, output)) {
             summary.line("shrunk", message);
-            summary.written(output, rules.withheld(confirmed));
+            summary.written(output, rules.withheld(shrunk));
             summary.add(TestResult.of(output.toString(), Verdict.PASS, message));
         } else {
             summary.add(TestResult.of(output.toString(), Verdict.INCONCLUSIVE, "not written"));

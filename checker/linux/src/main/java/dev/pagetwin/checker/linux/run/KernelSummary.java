@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -186,6 +190,20 @@ final class KernelSummary {
         results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail("SKIP", reason(skip)));
     }
 
+    /** Names the failures that were excused, by their rules. */
+    void known(List<Bug> bugs) {
+        Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
+        for (Bug bug : bugs) {
+            if (bug.judgement() instanceof Judgement.Known known) {
+                titles.computeIfAbsent(known.rule(), any -> new LinkedHashSet<>()).add(bug.signature().title());
+            }
+        }
+        titles.forEach((rule, some) -> {
+            brief.add("known", Phrases.first(KNOWN_SHOWN, List.copyOf(some)) + " (" + Output.lower(rule) + ")");
+            detail("known", String.join(", ", some) + " (" + rule.text() + ")");
+        });
+    }
+
     /** Failures of the base on programs that the patched kernel passes. */
     void fixed(List<Finding> findings) {
         List<String> names = findings.stream()
@@ -236,15 +254,6 @@ final class KernelSummary {
                 done.get("calls") - done.get("calls unchecked"),
                 done.get("leak checks"),
                 done.get("contpte checks"));
-        List<String> known = tests.stream()
-                .filter(TestResult::known)
-                .map(test -> Signature.parse(test.signature()).title())
-                .distinct()
-                .toList();
-        if (!known.isEmpty()) {
-            brief.add("known", Phrases.first(KNOWN_SHOWN, known));
-            detail("known", String.join(", ", known));
-        }
         skipped(skips(campaign.kernel(), done));
         counters.putAll(done.group(""));
         if (search.errors().isEmpty() && search.bugs().stream().allMatch(Bug::known)) {
@@ -286,11 +295,10 @@ final class KernelSummary {
         if (done.get("races on two CPUs") == 0) {
             reasons.putIfAbsent(Feature.TWO_CPUS.text(), unreached);
         }
-        done.group("muted ").keySet().forEach(title -> reasons.put(title, "a known leak hid it for part of the run"));
-        if (done.get("boots without zswap") == 0) {
-            reasons.put("a boot without zswap", unreached);
+        if (done.get("sessions without zswap") == 0) {
+            reasons.put("a session without zswap", unreached);
         }
-        if (done.get("boots with zswap") == 0 || done.get("vmstat zswpout") == 0) {
+        if (done.get("sessions with zswap") == 0 || done.get("vmstat zswpout") == 0) {
             reasons.putIfAbsent(Feature.ZSWAP.text(), unreached);
         }
         return reasons.entrySet().stream()

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Timing;
+
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -8,7 +10,6 @@ import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Replayer;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
@@ -45,7 +46,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link LinuxTarget}. */
-final class LinuxRun {
+final class LinuxRun implements AutoCloseable {
     private final LinuxTarget target;
     private final LinuxTarget.Request request;
     private final RunContext context;
@@ -57,8 +58,11 @@ final class LinuxRun {
     private final Build patched;
     private final Stacks stacks;
 
+    /** They stay booted for the whole command. */
+    private final List<Runner> runners = new ArrayList<>();
+
     /** A base kernel that boots. */
-    private record Base(Build build, VmConfig vm, Capabilities kernel) {}
+    private record Base(Build build, VmConfig vm, Runner runner) {}
 
     /** Applies and builds the series, so that bad input is reported before anything boots. */
     LinuxRun(LinuxTarget target, RunContext context) {
@@ -142,8 +146,10 @@ final class LinuxRun {
     }
 
     RunResult shrink(KernelInput.Calls input, Path file) {
-        KernelRun.run(kernel(kernels.vm(patched), bootBase()), context, summary, run -> run.shrink(input, file));
-        return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from a fresh boot");
+        Base base = bootBase();
+        KernelTarget kernel = kernel(kernels.vm(patched), base);
+        KernelRun.run(kernel, runner(kernel.vm()), base == null ? null : base.runner(), context, summary, run -> run.shrink(input, file));
+        return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from the initial state");
     }
 
     private void budget() {
@@ -178,16 +184,39 @@ final class LinuxRun {
         }
         VmConfig vm = kernels.vm(build);
         context.progress().at("booting the base", 0, 0);
-        try (Runner runner = new Runner(vm)) {
-            Map<Setting, String> refused = runner.refusedSettings();
+        Runner runner = runner(vm);
+        try {
+            Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) -> summary.line("base", "runs without --set " + setting + ": " + error));
             List<Setting> taken = vm.settings().stream()
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
-            return new Base(build, vm.withSettings(taken), Probe.features(runner));
+            // A failure must come from the same VM in every runner.
+            return new Base(build, vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)));
         } catch (GuestException | Runner.Crash e) {
             summary.line("base", "does not boot: " + e.getMessage());
             return null;
+        }
+    }
+
+    private Runner runner(VmConfig vm) {
+        Runner runner = new Runner(vm);
+        runners.add(runner);
+        return runner;
+    }
+
+    @Override
+    public void close() {
+        runners.forEach(Runner::close);
+    }
+
+    /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */
+    private Capabilities featuresOf(Base base, Capabilities patched) {
+        try {
+            return Probe.features(base.runner(), feature -> !patched.has(feature));
+        } catch (GuestException | Runner.Crash e) {
+            summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "cannot be probed: " + e.getMessage()));
+            return patched;
         }
     }
 
@@ -203,7 +232,7 @@ final class LinuxRun {
         if (repeatable.size() < failures.size()) {
             summary.line(
                     KernelSummary.SKIPPED,
-                    Phrases.count(failures.size() - repeatable.size(), "intermittent failure")
+                    Phrases.count(failures.size() - repeatable.size(), "race")
                             + " of the base in the check for fixes");
         }
         return repeatable;
@@ -234,14 +263,15 @@ final class LinuxRun {
 
     private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
         KernelTarget kernel = kernel(kernels.vm(patched).withMarks(coverage.marks()), base);
-        KernelRun.Done done = KernelRun.run(kernel, context, summary, command);
+        Runner runner = runner(kernel.vm());
+        KernelRun.Done done = KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
         OverallProgress.stage(context, 0.9);
         CoverageReport report = coverage.measure(done.coverage());
         Capabilities features = done.kernel();
         List<TestResult> lost =
-                base == null || features == null ? List.of() : PatchVerdict.lostFeatures(base.kernel(), features);
+                base == null || features == null ? List.of() : PatchVerdict.lostFeatures(featuresOf(base, features), features);
         List<TestResult> found = new ArrayList<>(lost);
-        context.baseline().apply(done.result()).tests().forEach(test -> found.add(withLines(test)));
+        context.baseline().apply(summary.result()).tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
         Set<String> explained = new HashSet<>();
         for (TestResult test : found) {
@@ -251,7 +281,7 @@ final class LinuxRun {
             } else if (finding != null
                     && features != null
                     && (explained.add(finding.failure().title()) || test.counterexample() != null)) {
-                tests.add(explain(test, finding, coverage, new KernelFailures(kernel, features, context, true)));
+                tests.add(explain(test, finding, coverage.lines(instructions(runner, finding)), new KernelFailures(kernel, features, context, true)));
             } else {
                 boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
                 TestResult told =
@@ -269,32 +299,30 @@ final class LinuxRun {
         return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
     }
 
-    private TestResult explain(TestResult test, Finding finding, PatchCoverage coverage, KernelFailures failures) {
+    private TestResult explain(TestResult test, Finding finding, CoverageReport ran, KernelFailures failures) {
         Failure failure = finding.failure();
-        Finding located = new Finding(finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
+        Finding located = new Finding(finding.earlier(), finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
         Path file = test.counterexample();
         return new PatchReport(series, context)
                 .explain(
                         test,
                         failures.cex(located, file == null ? Path.of(test.name()) : file),
-                        coverage.lines(instructions(failures, finding)),
-                        PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding, failures.kernel())));
+                        ran,
+                        PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding)));
     }
 
-    /** Those of a run that fails, which the first one after a boot may not. */
-    private static BitSet instructions(KernelFailures failures, Finding finding) {
-        try (Runner runner = new Runner(failures.target().vm())) {
-            return Replayer.replay(runner, failures.kernel(), finding).trace().coverage();
+    private static BitSet instructions(Runner runner, Finding finding) {
+        try {
+            return runner.run(finding.earlier(), finding.program(), false).trace().coverage();
         } catch (GuestException | Runner.Crash e) {
             return new BitSet();
         }
     }
 
-    private Verdict after(Series.Patch patch, Finding finding, Capabilities features) {
+    private Verdict after(Series.Patch patch, Finding finding) {
         try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
-            Failure failure = Replayer.replay(runner, features, finding).failure();
             // The program may also meet an unrelated bug of the base.
-            return failure != null && finding.failure().excusedBy(failure) ? Verdict.FAIL : Verdict.PASS;
+            return Timing.replay(runner, finding).failures().stream().anyMatch(finding.failure()::sameAs) ? Verdict.FAIL : Verdict.PASS;
         } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
             return Verdict.SKIP;
         }
@@ -303,9 +331,10 @@ final class LinuxRun {
     private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
         return PatchVerdict.firstFailing(series.patches(), one -> {
             try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
-                return PatchVerdict.atBoot(failure, base.kernel(), Probe.features(runner));
+                Capabilities features = Probe.features(runner);
+ return PatchVerdict.atBoot(failure, featuresOf(base, features), features);
             } catch (Runner.Crash crash) {
-                return PatchVerdict.atBoot(failure, base.kernel(), null);
+                return failure.name().equals(KernelRun.BOOT) ? Verdict.FAIL : Verdict.SKIP;
             } catch (BadInput | Unsupported | GuestException e) {
                 return Verdict.SKIP;
             }

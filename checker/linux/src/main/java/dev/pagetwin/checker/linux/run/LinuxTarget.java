@@ -70,8 +70,8 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        try {
-            return command.apply(new LinuxRun(this, OverallProgress.in(context)));
+        try (LinuxRun run = new LinuxRun(this, OverallProgress.in(context))) {
+            return command.apply(run);
         } catch (SetupException e) {
             throw context.stop().requested()
                     ? new Unsupported("INCONCLUSIVE: interrupted during setup")

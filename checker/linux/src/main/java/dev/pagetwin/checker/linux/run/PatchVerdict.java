@@ -21,7 +21,7 @@ final class PatchVerdict {
     /** A lost feature would otherwise only skip the tests that need it. A call that now does nothing may be a new policy. */
     static List<TestResult> lostFeatures(Capabilities base, Capabilities patched) {
         return patched.missing().entrySet().stream()
-                .filter(entry -> base.has(entry.getKey()) && !entry.getValue().equals(Capabilities.NOT_PROBED))
+                .filter(entry -> base.has(entry.getKey()))
                 .map(entry -> TestResult.of(
                         "lost " + entry.getKey().text(),
                         entry.getValue().endsWith(Capabilities.NO_EFFECT) ? Verdict.INCONCLUSIVE : Verdict.FAIL,
@@ -29,22 +29,16 @@ final class PatchVerdict {
                 .toList();
     }
 
-    /** Whether a kernel has a failure that needs no program. {@code kernel} is null if it crashed at boot. */
-    static Verdict atBoot(TestResult failure, Capabilities base, @Nullable Capabilities kernel) {
-        if (kernel == null) {
-            return failure.name().equals("boot") ? Verdict.FAIL : Verdict.SKIP;
-        }
+    /** Whether a kernel that boots has a failure that needs no program. */
+    static Verdict atBoot(TestResult failure, Capabilities base, Capabilities kernel) {
         return lostFeatures(base, kernel).stream().anyMatch(lost -> lost.name().equals(failure.name()))
                 ? Verdict.FAIL
                 : Verdict.PASS;
     }
 
-    /** Any patch moves the window of a race, and what stale memory holds. Such a bug may still be there. */
+    /** Any patch moves the window of a race, so such a bug may still be there. */
     static boolean canShowFix(Finding finding) {
-        Violation.Mismatch value = finding.failure().mismatch();
-        boolean stale = value != null
-                && (value.kind() == Violation.Kind.WRONG_DATA || value.kind() == Violation.Kind.WRONG_TAGS);
-        return !stale && !finding.program().uses(Arg.RACE) && !finding.program().uses(Arg.KILL);
+        return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
     }
 
     /** A failure cannot be blamed on the patch if there is no base to compare with. */

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.host.Directories;
@@ -65,10 +67,10 @@ class PatchVerdictTest {
         Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
         TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
-        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
-                .containsExactly(Verdict.PASS, Verdict.FAIL, Verdict.SKIP);
-        assertThat(Stream.of(KERNEL, less, null).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
-                .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.FAIL);
+        assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.FAIL);
+        assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(crash, KERNEL, kernel)))
+                .containsExactly(Verdict.PASS, Verdict.PASS);
     }
 
     @Test
@@ -76,14 +78,6 @@ class PatchVerdictTest {
         assertThat(PatchVerdict.canShowFix(crash())).isTrue();
         assertThat(PatchVerdict.canShowFix(
                         new Finding(Program.parse("setup\nmmap\nstore race=1\nload"), crash().failure())))
-                .isFalse();
-    }
-
-    @Test
-    void norCanAReadOfStaleMemory() {
-        var value = new Violation.Mismatch(Violation.Kind.WRONG_DATA, 0, 0, 2, List.of(1L));
-        Failure failure = new Failure(Failure.Source.OBSERVATION, "wrong data", 1, "made up", "", value);
-        assertThat(PatchVerdict.canShowFix(new Finding(crash().program(), failure)))
                 .isFalse();
     }
 
@@ -122,7 +116,7 @@ class PatchVerdictTest {
     @Test
     void aShrunkFailureIsOnDiskUntilTheFinalOnesAreWritten() {
         KernelMonitor monitor = new KernelMonitor(failures().context(), failures(), round -> {});
-        Bug bug = new Bug(crash().signature(), crash(), true, false, 1);
+        Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1);
         Search.Result result = new Search.Result(List.of(bug), new Statistics(), new BitSet(), Corpus.EMPTY, List.of());
         monitor.found(bug);
         monitor.checkpoint(result);
@@ -135,11 +129,13 @@ class PatchVerdictTest {
     private static Finding crash() {
         return new Finding(
                 Program.parse("setup\nmmap"),
-                new Failure(Failure.Source.CRASH, "WARNING in example", 1, "made up", "", null));
+                new Failure(Failure.Kind.WARNING, "example", 1, "made up", "", null, 0));
     }
 
     private TestResult found(boolean confirmed, boolean known) {
-        return failures().found(new Bug(crash().signature(), crash(), confirmed, known, 1));
+        Judgement unknown = confirmed ? new Judgement.New(crash()) : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
+ Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
+ return failures().found(new Bug(crash().signature(), judgement, 1));
     }
 
     private KernelFailures failures() {

@@ -1,0 +1,113 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import java.util.ArrayList;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import java.util.stream.IntStream;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.spec.syscall.Program;
+
+/** Groups failures into bugs, and spares the {@link Judge} those that cannot change the verdict. Not thread-safe. */
+public final class Bugs {
+    /** A kernel that fails most programs would otherwise be shrunk for ever. */
+    private static final int SHRINKS_PER_NEW_FAILURE = 2;
+
+    private final Judge judge;
+    private final Listener listener;
+    private final List<Bug> earlier;
+    private final List<Bug> bugs;
+
+    /** Follows the work on failures. */
+    public interface Listener {
+        /** Whether failures are shrunk. A benchmark of the search has no use for that. */
+        default boolean shrinks() {
+            return true;
+        }
+
+        /** Saves a failure before it is shrunk, and returns the action that discards it if it is nothing new. */
+        default Runnable save(Finding finding) {
+            return () -> {};
+        }
+
+        /** A failure has been judged, and is the first of its bug. */
+        default void found(Bug bug) {}
+    }
+
+    /** {@code earlier} are bugs that were found elsewhere. */
+    public Bugs(Judge judge, Listener listener, List<Bug> earlier) {
+        this.judge = judge;
+        this.listener = listener;
+        this.earlier = List.copyOf(earlier);
+        this.bugs = new ArrayList<>(earlier);
+        earlier.stream().filter(Bug::known).forEach(bug -> judge.remember(bug.signature()));
+    }
+
+    public List<Bug> all() {
+        return bugs;
+    }
+
+    /** The bugs that were hit here, with the number of these hits. */
+    public List<Bug> hit() {
+        return IntStream.range(0, bugs.size())
+                .mapToObj(i -> bugs.get(i).seenAgain(i < earlier.size() ? -earlier.get(i).count() : 0))
+                .filter(bug -> bug.count() > 0)
+                .toList();
+    }
+
+    /**
+     * Adds the failure of a program that ran after others. Of several leaks it takes the first that is not known, since
+     * one leak often raises several gauges.
+     *
+     * @return its bug, or null if the program has passed
+     */
+    public @Nullable Bug add(List<Program> before, Outcome outcome) {
+        Bug bug = null;
+        for (Failure failure : outcome.failures()) {
+            if (bug == null || bug.known()) {
+                bug = add(new Finding(before, outcome.program(), failure));
+            }
+        }
+        return bug;
+    }
+
+    /** Adds a failure, and returns its bug. */
+    public Bug add(Finding raw) {
+        Judgement.Known known = judge.screen(raw);
+        if (known != null) {
+            // Its program is not shrunk, so its traits mean nothing.
+            return merged(new Bug(Signature.of(raw.failure()), known, 1));
+        }
+        List<Bug> alike = bugs.stream()
+                .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
+                .toList();
+        int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
+        if (alike.stream().mapToInt(Bug::count).sum() >= shrinks) {
+            return seenAgain(alike.get(0));
+        }
+        Runnable discard = listener.save(raw);
+        Judgement judgement = judge.judge(raw, listener.shrinks());
+        Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));
+        if (bug.known() || bug.count() > 1) {
+            discard.run();
+        }
+        return bug;
+    }
+
+    private Bug merged(Bug bug) {
+        for (Bug old : bugs) {
+            if (old.covers(bug)) {
+                return seenAgain(old);
+            }
+        }
+        bugs.add(bug);
+        listener.found(bug);
+        return bug;
+    }
+
+    private Bug seenAgain(Bug bug) {
+        Bug again = bug.seenAgain(1);
+        bugs.set(bugs.indexOf(bug), again);
+        return again;
+    }
+}

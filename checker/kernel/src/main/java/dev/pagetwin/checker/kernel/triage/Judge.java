@@ -1,0 +1,183 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import java.util.HashSet;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import java.util.Set;
+import dev.pagetwin.checker.stop.Stop;
+import java.util.stream.Stream;
+
+import dev.pagetwin.checker.kernel.triage.Judgement.Known;
+import dev.pagetwin.checker.kernel.triage.Judgement.New;
+import dev.pagetwin.checker.kernel.triage.Judgement.Reason;
+import dev.pagetwin.checker.kernel.triage.Judgement.Rule;
+import dev.pagetwin.checker.kernel.triage.Judgement.Unconfirmed;
+
+/**
+ * Decides whether a kernel is to blame for a failure, be its program generated or replayed. Every run starts from the
+ * initial state. Not thread-safe.
+ */
+public final class Judge {
+    private final Runner tested;
+    private final Capabilities kernel;
+    private final @Nullable Runner base;
+    private final List<Signature> baseline;
+    private final Stop stop;
+
+    /** The bugs that the base has shown. */
+    private final Set<Signature> ofBase = new HashSet<>();
+
+    private @Nullable Capabilities baseFeatures;
+
+    /**
+     * @param kernel the features of the kernel under test
+     * @param base the kernel without the patch, or null
+     * @param baseline known bugs. With a base they excuse nothing, and only tell when to ask it harder.
+     */
+    public Judge(Runner tested, Capabilities kernel, @Nullable Runner base, List<Signature> baseline, Stop stop) {
+        this.tested = tested;
+        this.kernel = kernel;
+        this.base = base;
+        this.baseline = baseline;
+        this.stop = stop;
+    }
+
+    /** Tells the judge about a bug of the base that another one has seen. */
+    public void remember(Signature known) {
+        ofBase.add(known);
+    }
+
+    /** A cheap first look, which needs no run of the kernel under test. Null if {@link #judge} has to decide. */
+    public @Nullable Known screen(Finding raw) {
+        if (base == null) {
+            return baseline.contains(Signature.of(raw.failure())) ? new Known(raw, Rule.BASELINE) : null;
+        }
+        return failsAlike(base, raw.alone()) ? known(raw, Rule.SAME_ON_BASE) : null;
+    }
+
+    /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
+    public Judgement judge(Finding raw, boolean shrink) {
+        Finding alone = raw.alone().repeatedOn(tested);
+        Finding found = alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
+        if (found == null) {
+            return base == null && listed(raw)
+                    ? new Known(raw, Rule.BASELINE)
+                    : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
+        }
+        Runner unpatched = base;
+        if (unpatched == null) {
+            Finding shrunk = shrink ? Shrinker.shrink(tested, kernel, stop, found, any -> true, this::listed) : found;
+            return listed(shrunk) ? new Known(shrunk, Rule.BASELINE) : unlessInterrupted(new New(shrunk));
+        }
+        if (failsAlike(unpatched, found)) {
+            return known(found, Rule.SAME_ON_BASE);
+        }
+        if (!shrink) {
+            return compare(unpatched, found);
+        }
+        Finding shrunk = Shrinker.shrink(tested, kernel, stop, found, any -> true, any -> false);
+        if (failsAlike(unpatched, shrunk)) {
+            // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
+            remember(shrunk.signature());
+            shrunk = Shrinker.shrink(tested, kernel, stop, found, next -> !failsAlike(unpatched, next), any -> false);
+        }
+        return compare(unpatched, shrunk);
+    }
+
+    /** The base does not fail alike on exactly these programs. */
+    private Judgement compare(Runner unpatched, Finding finding) {
+        if (stop.requested()) {
+            return new Unconfirmed(finding, Reason.INTERRUPTED);
+        }
+        Failure ours = finding.failure();
+        Outcome outcome = finding.runOn(unpatched, Runner.LEAK_RUNS);
+        Failure theirs = outcome.failure();
+        if (theirs != null && theirs.kind() != Failure.Kind.LEAK) {
+            if (theirs.crashed()) {
+                return known(finding, Rule.BASE_FAILS_TOO);
+            }
+            if (lacksFeature(unpatched, finding)) {
+                return new New(finding);
+            }
+            if (theirs.source() != ours.source()) {
+                return new Unconfirmed(finding, Reason.BASE_FAILS_OTHERWISE);
+            }
+            if (theirs.call() <= ours.call()) {
+                return known(finding, Rule.BASE_FAILS_TOO);
+            }
+        }
+        Finding retimed = Timing.vary(unpatched, finding, variant -> failsAlike(unpatched, variant));
+        if (retimed != null) {
+            return errorPaths(tested, finding) > errorPaths(unpatched, retimed)
+                    ? new Unconfirmed(finding, Reason.MORE_ERROR_PATHS)
+                    : known(finding, Rule.OTHER_TIMING);
+        }
+        boolean seen = ofBase.stream().anyMatch(known -> known.covers(finding.signature()));
+        if ((seen || listed(finding)) && otherSettings(finding).anyMatch(other -> failsAlike(unpatched, other))) {
+            return known(finding, Rule.OTHER_SETTINGS);
+        }
+        return seen && ours.crashed()
+                ? new Unconfirmed(finding, Reason.NEW_WAY_TO_KNOWN_CRASH)
+                : unlessInterrupted(new New(finding));
+    }
+
+    /** The same failure at the same call. Of a leak, at least as much: a smaller one hides nothing. */
+    private static boolean failsAlike(Runner runner, Finding finding) {
+        Failure ours = finding.failure();
+        Outcome outcome = finding.runOn(runner, Shrinker.LEAK_RUNS);
+        if (ours.kind() == Failure.Kind.LEAK) {
+            return outcome.failures().stream()
+                    .anyMatch(theirs -> theirs.sameAs(ours) && theirs.amount() >= ours.amount());
+        }
+        Finding same = finding.in(outcome);
+        return same != null && same.failure().call() == ours.call();
+    }
+
+    /** In how many places of its calls a failed allocation causes a leak. One that the base has must not hide another. */
+    private static long errorPaths(Runner runner, Finding finding) {
+        return finding.failure().kind() == Failure.Kind.LEAK
+                ? Timing.allocations(finding).filter(other -> failsAlike(runner, other)).count()
+                : 0;
+    }
+
+    /** A base that does not have a call fails on it, which says nothing about the patch that adds it. */
+    private boolean lacksFeature(Runner unpatched, Finding finding) {
+        Capabilities features = baseFeatures == null ? Probe.features(unpatched) : baseFeatures;
+        baseFeatures = features;
+        return finding.programs().stream().anyMatch(program -> features.lacks(program) != null);
+    }
+
+    private Stream<Finding> otherSettings(Finding finding) {
+        Call setup = finding.program().setup();
+        return Stream.of(
+                        setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)),
+                        setup.with(Arg.SWAP, setup.is(Arg.SWAP, "loop") ? "zram" : "loop"),
+                        setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"),
+                        setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)))
+                .map(other -> new Program(other, finding.program().calls()))
+                .filter(program -> kernel.lacks(program) == null)
+                .map(finding::with);
+    }
+
+    private boolean listed(Finding finding) {
+        return baseline.stream().anyMatch(known -> known.covers(finding.signature()));
+    }
+
+    private Known known(Finding finding, Rule rule) {
+        remember(Signature.of(finding.failure()));
+        return new Known(finding, rule);
+    }
+
+    /** Shrinking that was cut short may have stopped before it showed the bug to be a known one. */
+    private Judgement unlessInterrupted(New judgement) {
+        return stop.requested() ? new Unconfirmed(judgement.finding(), Reason.INTERRUPTED) : judgement;
+    }
+}

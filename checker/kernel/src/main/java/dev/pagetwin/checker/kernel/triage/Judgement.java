@@ -1,0 +1,62 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.checker.target.Output;
+
+/** Whether the kernel under test is to blame for a failure. */
+public sealed interface Judgement {
+    /** The failure, confirmed and shrunk as far as the judgement needed that. */
+    Finding finding();
+
+    /** It repeats from the initial state, and no rule makes it known. */
+    record New(Finding finding) implements Judgement {}
+
+    /** It is a bug of the base, or of the baseline. */
+    record Known(Finding finding, Rule rule) implements Judgement {}
+
+    /** It can be neither blamed nor excused. */
+    record Unconfirmed(Finding finding, Reason why) implements Judgement {}
+
+    /** Every excuse that there is. A report names the rule for each known failure. */
+    enum Rule {
+        /** Only without a base. */
+        BASELINE("the baseline lists it"),
+        SAME_ON_BASE("the base fails in the same way"),
+        /** A patch may rename a function, and stale memory decides whether a value is lost or wrong. */
+        BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
+        /** Any patch moves the window of a race, and may add or remove allocations. */
+        OTHER_TIMING("the base fails in the same way with another delay or fail-nth"),
+        /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
+        OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings");
+
+        private final String text;
+
+        Rule(String text) {
+            this.text = text;
+        }
+
+        /** The name and the meaning. */
+        public String text() {
+            return Output.lower(this) + ": " + text;
+        }
+    }
+
+    /** Why a failure is unconfirmed. */
+    enum Reason {
+        DOES_NOT_REPEAT("it does not repeat from the initial state"),
+        INTERRUPTED("the run was interrupted"),
+        BASE_FAILS_OTHERWISE("another oracle fails on the base, so the two cannot be compared"),
+        MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
+        /** It may be the patch's fault or not, and the program must stay private. */
+        NEW_WAY_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
+
+        private final String text;
+
+        Reason(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
+        }
+    }
+}

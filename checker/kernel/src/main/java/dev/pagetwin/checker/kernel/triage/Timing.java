@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.Optional;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import java.util.function.Predicate;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import java.util.stream.Stream;
+import dev.pagetwin.checker.kernel.vm.Trace;
+
+/** The window of a race and the number of an allocation move from build to build. This looks for them again. */
+public final class Timing {
+    private static final int GRID = 200;
+    private static final int NEAR = 16;
+
+    /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
+    private static final int BUDGET = 30_000;
+
+    private Timing() {}
+
+    /**
+     * Runs the programs of a finding from another build, with every oracle. If they pass, it tries other timings.
+     *
+     * @return an outcome with the finding's failure if there is one, else that of the programs as they are
+     */
+    public static Outcome replay(Runner runner, Finding finding) {
+        Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_RUNS);
+        Finding same = finding.in(exact);
+        Failure other = exact.failure();
+        if (same == null && (other == null || other.kind() == Failure.Kind.LEAK)) {
+            Finding varied = vary(runner, finding, variant -> variant.repeatedOn(runner) != null);
+            if (varied != null) {
+                exact = varied.runOn(runner, Runner.LEAK_RUNS);
+                same = varied.in(exact);
+            }
+        }
+        return same == null ? exact : exact.failing(same.failure());
+    }
+
+    /** The first variant that {@code fails} accepts, or null. In each, one call has another fail-nth or delay. */
+    static @Nullable Finding vary(Runner runner, Finding finding, Predicate<Finding> fails) {
+        long limit = runner.cost() + BUDGET;
+        for (int i = finding.program().calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
+            Optional<Finding> failing = Stream.concat(allocations(finding, i), delays(runner, finding, i))
+                    .takeWhile(any -> runner.cost() < limit)
+                    .filter(fails)
+                    .findFirst();
+            if (failing.isPresent()) {
+                return failing.get();
+            }
+        }
+        return null;
+    }
+
+    /** The variants in which another allocation fails. */
+    static Stream<Finding> allocations(Finding finding) {
+        return IntStream.range(0, finding.program().calls().size()).boxed().flatMap(i -> allocations(finding, i));
+    }
+
+    private static Stream<Finding> allocations(Finding finding, int index) {
+        Call call = finding.program().calls().get(index);
+        int last = call.has(Arg.FAIL_NTH) ? Math.min(2 * call.get(Arg.FAIL_NTH) + 8, Arg.FAIL_NTH.max()) : 0;
+        return variants(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
+    }
+
+    /** Around the recorded delay, at each moment at which the undisturbed call drops a lock, and evenly over the call. */
+    private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
+        Call call = finding.program().calls().get(index);
+        if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
+            return Stream.empty();
+        }
+        Program undisturbed = finding.program().with(index, any -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
+        Trace trace = runner.run(finding.earlier(), undisturbed.defined(), true).trace();
+        Trace.Completion alone = trace.completion(index + 1);
+        int recorded = call.get(Arg.DELAY);
+        long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
+        IntStream delays = Stream.of(
+                        IntStream.rangeClosed(1, NEAR).flatMap(i -> IntStream.of(recorded + 4 * i * i, recorded - 4 * i * i)),
+                        trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
+                        IntStream.range(0, GRID).map(i -> (int) (Math.min(Arg.DELAY.max(), duration) * i / GRID)))
+                .flatMapToInt(some -> some)
+                .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max());
+        return variants(finding, index, Arg.DELAY, delays.distinct());
+    }
+
+    private static Stream<Finding> variants(Finding finding, int index, Arg arg, IntStream values) {
+        return values.mapToObj(value -> finding.with(finding.program().with(index, call -> call.with(arg, value))));
+    }
+}
