@@ -1,0 +1,295 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** A VM without QEMU or Linux. It answers from the specification, except where a {@link SeededBug} strikes. */
+public final class FakeVm implements Vm {
+    public static final int PAGE_SIZE = 4096;
+
+    private static final int EINVAL = 22;
+    private static final int BLOCK_INSTRUCTIONS = 16;
+
+    /** One message of the protocol. */
+    record Message(Protocol.Message type, int call, byte[] payload) {}
+
+    /** What the guest sends and prints for one request. The last message is READY, STEP, STALL or RESET. */
+    static final class Answer {
+        final List<Message> messages = new ArrayList<>();
+        final StringBuilder console = new StringBuilder();
+
+        private void send(Protocol.Message type, int call, long... numbers) {
+            ByteBuffer payload = Protocol.buffer(new byte[numbers.length * Long.BYTES]);
+            LongStream.of(numbers).forEach(payload::putLong);
+            messages.add(new Message(type, call, payload.array()));
+        }
+
+        private void send(String text) {
+            messages.add(new Message(Protocol.Message.TEXT, 0, text.getBytes(StandardCharsets.ISO_8859_1)));
+        }
+
+        private Answer ending(Protocol.Message type) {
+            send(type, 0, type == Protocol.Message.STALL ? new long[0] : new long[] {PAGE_SIZE});
+            return this;
+        }
+
+        private Trace trace() {
+            Trace trace = new Trace();
+            messages.stream()
+                    .filter(message -> message.type != Protocol.Message.READY)
+                    .forEach(message -> trace.add(message.type, message.call, Protocol.buffer(message.payload)));
+            trace.finish(trace.end(), console.toString());
+            return trace;
+        }
+    }
+
+    /**
+     * What programs leave behind. Immutable.
+     *
+     * @param armed the bugs whose earlier program has run
+     * @param stopped by a panic or a stall
+     */
+    private record State(Map<SeededBug, Integer> strikes, Set<SeededBug> armed, boolean stopped) {}
+
+    private static final State INITIAL = new State(Map.of(), Set.of(), false);
+
+    private final FakeKernel kernel;
+    private State state = INITIAL;
+    private State saved = INITIAL;
+
+    FakeVm(FakeKernel kernel) {
+        this.kernel = kernel;
+    }
+
+    /** Runs a program from its start, and pauses before call {@code pause} unless that is {@link Protocol#NO_CALL}. */
+    Answer answerRun(Program program, boolean profile, int pause) {
+        Answer answer = newAnswer();
+        List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
+                .toList();
+        Map<Integer, List<SeededBug>> striking = striking(calls);
+        Map<SeededBug, Integer> strikes = new HashMap<>(state.strikes);
+        CorrectAnswers correct = new CorrectAnswers(program.setup());
+        for (int index = 0; index < calls.size(); index++) {
+            if (index == pause) {
+                return answer.ending(Protocol.Message.STEP);
+            }
+            Observation seen = index == 0 ? new Observation(0, List.of()) : correct.next(calls.get(index));
+            for (SeededBug bug : striking.getOrDefault(index, List.of())) {
+                strikes.merge(bug, 1, Integer::sum);
+                if (bug.effect() == Effect.PANIC || bug.effect() == Effect.STALL) {
+                    return stop(answer, bug);
+                }
+                answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
+                seen = spoiled(seen, bug.effect());
+            }
+            complete(answer, calls, index, seen, profile);
+        }
+        if (pause != Protocol.NO_CALL) {
+            return answer.ending(Protocol.Message.STEP);
+        }
+        Set<SeededBug> armed = new HashSet<>(state.armed);
+        kernel.bugs().stream()
+                .filter(bug -> !kernel.completions(bug.after(), calls).isEmpty())
+                .forEach(armed::add);
+        state = new State(strikes, armed, false);
+        return answer.ending(Protocol.Message.READY);
+    }
+
+    /** By the index of the call. */
+    private Map<Integer, List<SeededBug>> striking(List<Call> calls) {
+        Map<Integer, List<SeededBug>> striking = new HashMap<>();
+        for (SeededBug bug : kernel.bugs()) {
+            if (bug.after().isEmpty() || state.armed.contains(bug)) {
+                kernel.completions(bug.trigger(), calls)
+                        .forEach(index -> striking.computeIfAbsent(index, any -> new ArrayList<>())
+                                .add(bug));
+            }
+        }
+        return striking;
+    }
+
+    private Answer stop(Answer answer, SeededBug bug) {
+        state = new State(state.strikes, state.armed, true);
+        if (bug.effect() == Effect.STALL) {
+            answer.send(frame(bug));
+            return answer.ending(Protocol.Message.STALL);
+        }
+        answer.console.append("Internal error: made up\npc : " + frame(bug) + "Kernel panic - not syncing: made up\n");
+        return answer.ending(Protocol.Message.RESET);
+    }
+
+    private static String warning(SeededBug bug) {
+        return "WARNING: at made/up.c:1 " + frame(bug) + "---[ end trace ]---\n";
+    }
+
+    private static String frame(SeededBug bug) {
+        return bug.subject() + "+0x10/0x20\n";
+    }
+
+    private static Observation spoiled(Observation seen, Effect effect) {
+        return switch (effect) {
+            case WRONG_RESULT -> new Observation(-EINVAL, seen.pages());
+            case LOST_DATA -> reading(seen, 0);
+            case WRONG_DATA -> reading(seen, Protocol.STALE_DATA);
+            default -> seen;
+        };
+    }
+
+    private static Observation reading(Observation seen, int data) {
+        return new Observation(
+                seen.result(),
+                seen.pages().stream()
+                        .map(page -> new Observation.Access(
+                                page.fault(), page.content().with(Content.Field.DATA, 0, Content.GRANULES, any -> data)))
+                        .toList());
+    }
+
+    /** Each type of call has its own block of kernel code, and drops a lock once. */
+    private void complete(Answer answer, List<Call> calls, int index, Observation seen, boolean profile) {
+        Call call = calls.get(index);
+        for (Observation.Access page : seen.pages()) {
+            answer.messages.add(new Message(Protocol.Message.ACCESS, index, bytes(page)));
+        }
+        if (profile) {
+            answer.send(Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
+        }
+        long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | call.type().ordinal() * BLOCK_INSTRUCTIONS;
+        answer.send(Protocol.Message.COVERAGE, index, block);
+        answer.send(Protocol.Message.WORK, index, FakeKernel.CALL_DURATION);
+        long start = (long) index * FakeKernel.CALL_DURATION;
+        if (index > 0 && calls.get(index - 1).has(Arg.RACE)) {
+            start += calls.get(index - 1).get(Arg.DELAY) - FakeKernel.CALL_DURATION;
+        }
+        answer.send(
+                Protocol.Message.RESULT,
+                index,
+                seen.result(),
+                start,
+                start + FakeKernel.CALL_DURATION,
+                kernel.injects(call) ? 1 : 0);
+    }
+
+    private static byte[] bytes(Observation.Access page) {
+        byte[] bytes = new byte[1 + 2 * Content.GRANULES];
+        bytes[0] = (byte) page.fault().ordinal();
+        for (int granule = 0; granule < Content.GRANULES; granule++) {
+            bytes[1 + granule] = (byte) page.content().get(Content.Field.DATA, granule);
+            bytes[1 + Content.GRANULES + granule] = (byte) page.content().get(Content.Field.TAG, granule);
+        }
+        return bytes;
+    }
+
+    Answer answerSettle() {
+        Answer answer = newAnswer();
+        kernel.bugs().stream()
+                .filter(bug -> bug.effect() == Effect.LATE_WARNING && state.strikes.containsKey(bug))
+                .forEach(bug -> answer.console.append(warning(bug)));
+        return answer.ending(Protocol.Message.READY);
+    }
+
+    Answer answerRead(String path) {
+        Answer answer = newAnswer();
+        answer.send(
+                switch (path) {
+                    case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
+                    case Gauge.SLAB_DEBUGGING -> "1\n";
+                    default -> counters(path);
+                });
+        return answer.ending(Protocol.Message.READY);
+    }
+
+    /** A leak raises the first counter of its gauge. A counter that is not listed reads as 0. */
+    private String counters(String path) {
+        Map<String, Long> counters = new TreeMap<>();
+        state.strikes.forEach((bug, strikes) -> {
+            if (bug.growth(strikes) > 0) {
+                Gauge.Term term = bug.counter();
+                if (term.path().equals(path)) {
+                    counters.merge(term.key(), bug.growth(strikes), Long::sum);
+                }
+            }
+        });
+        return counters.entrySet().stream()
+                .map(counter -> counter.getKey() + " " + counter.getValue() + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private Answer newAnswer() {
+        if (state.stopped) {
+            throw new GuestException("found a request after a panic or a stall, expected a restore");
+        }
+        return new Answer();
+    }
+
+    @Override
+    public Trace run(Program program, boolean profile) {
+        return answerRun(program, profile, Protocol.NO_CALL).trace();
+    }
+
+    /** A paused program leaves the state as it was, and runs again from its start when it is continued. */
+    @Override
+    public Trace runTo(Program program, int calls, boolean profile) {
+        return answerRun(program, profile, calls + 1).trace();
+    }
+
+    @Override
+    public Trace settle() {
+        return answerSettle().trace();
+    }
+
+    @Override
+    public Trace read(String path) {
+        return answerRead(path).trace();
+    }
+
+    @Override
+    public Trace bootTrace() {
+        return new Trace();
+    }
+
+    @Override
+    public int pageSize() {
+        return PAGE_SIZE;
+    }
+
+    @Override
+    public void reset() {
+        saved = INITIAL;
+        restore();
+    }
+
+    @Override
+    public void save() {
+        saved = state;
+    }
+
+    @Override
+    public void restore() {
+        state = saved;
+    }
+
+    @Override
+    public String slowBecause() {
+        return null;
+    }
+
+    @Override
+    public void close() {}
+}

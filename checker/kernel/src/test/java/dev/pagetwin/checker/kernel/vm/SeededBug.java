@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A bug of a {@link FakeKernel}, written as {@code EFFECT [AMOUNT] [SUBJECT] on CALL, ... [after CALL, ...]}.
+ *
+ * <pre>
+ * lost-data on setup zswap=yes, madvise.pageout, read
+ * warning made_up on mremap race=1
+ * leak 4 committed memory on munmap fail-nth=2
+ * panic made_up on fork after mlock, exit
+ * </pre>
+ *
+ * @param subject a function or a gauge
+ * @param trigger a subsequence of a program, its setup included. The bug strikes at each call that completes it. See
+ *     {@link FakeKernel#matches}.
+ * @param after a subsequence of an earlier program since the initial state; may be empty
+ */
+public record SeededBug(Effect effect, int amount, String subject, List<Call> trigger, List<Call> after) {
+    private static final Pattern SYNTAX = Pattern.compile("(\\S+)(?: (\\d+))? ?(.*?) on (.+?)(?: after (.+))?");
+    private static final Map<String, Gauge.Term> COUNTERS = new ConcurrentHashMap<>();
+
+    public enum Effect {
+        /** The call reads zeros. */
+        LOST_DATA,
+        /** The call reads stale data. */
+        WRONG_DATA,
+        /** The call returns EINVAL, as one that the kernel does not have. */
+        WRONG_RESULT,
+        WARNING,
+        PANIC,
+        STALL,
+        /** A warning in deferred work. */
+        LATE_WARNING,
+        /** The gauge grows by the amount. */
+        LEAK,
+        /** The gauge grows by 1, until it has reached the amount. This is no bug. */
+        CACHE
+    }
+
+    static SeededBug parse(String text) {
+        Matcher parts = SYNTAX.matcher(text);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException("found " + text + ", expected EFFECT on CALLS");
+        }
+        Effect effect = Stream.of(Effect.values())
+                .filter(one -> Output.lower(one).replace('_', '-').equals(parts.group(1)))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("found " + parts.group(1) + ", expected an effect"));
+        int amount = parts.group(2) == null ? 1 : Integer.parseInt(parts.group(2));
+        return new SeededBug(effect, amount, parts.group(3), calls(parts.group(4)), calls(parts.group(5)));
+    }
+
+    private static List<Call> calls(String text) {
+        return text == null ? List.of() : Stream.of(text.split(",")).map(Call::parse).toList();
+    }
+
+    /** The counter that a leak raises. */
+    Gauge.Term counter() {
+        return COUNTERS.computeIfAbsent(
+                subject, name -> Gauge.named(name, FakeVm.PAGE_SIZE).orElseThrow().terms().get(0));
+    }
+
+    /** How much its gauge has grown after it has struck so often. */
+    long growth(int strikes) {
+        return switch (effect) {
+            case LEAK -> (long) amount * strikes;
+            case CACHE -> Math.min(amount, strikes);
+            default -> 0;
+        };
+    }
+}
