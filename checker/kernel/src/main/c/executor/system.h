@@ -333,6 +333,8 @@ static void settle(void)
 
 	reset_knobs();
 	reset_ksm();
+	/* khugepaged too keeps a process that has ended until it wakes. */
+	echo(THP "khugepaged/scan_sleep_millisecs", "10000");
 	sleep(0, SECOND / 4);
 	/* Drains the per-CPU LRU batches. */
 	sys(move_pages, 0, 0, path, path, path);
@@ -462,6 +464,8 @@ static void prepare_system(void)
 	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
 	mount("/dev/loop3", "/disk", "ext2");
 	create_source();
+	/* The end of the first ring starts kernel threads, which would look like a leak. */
+	sys(close, sys(io_uring_setup, 1, &(struct resources){}.layout));
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);

@@ -26,6 +26,7 @@ public record Gauge(String name, List<Term> terms) {
     private static final List<String> SHRUNK_SLABS = List.of("vm_area_struct", "maple_node");
 
     private static final String PAGE_TABLES = "page tables";
+    private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
     private static final String VMSTAT = "/proc/vmstat";
     private static final String MEMINFO = "/proc/meminfo";
@@ -94,7 +95,7 @@ public record Gauge(String name, List<Term> terms) {
                 new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
         for (String slab : Stream.concat(VmConfig.COUNTED_SLABS.stream(), SHRUNK_SLABS.stream())
                 .toList()) {
-            gauges.add(new Gauge(slab + " objects", new Term(1, SLABS + slab + "/objects", "")));
+            gauges.add(new Gauge(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
         }
         gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));
         return gauges;
@@ -131,6 +132,11 @@ public record Gauge(String name, List<Term> terms) {
         int tagBytes = pageSize / 32;
         boolean tags = name.equals("kmalloc-" + (tagBytes < 1024 ? tagBytes : tagBytes / 1024 + "k") + " objects");
         return amount + unit() + " more " + name + (tags ? ", the size of a page's saved tags" : "");
+    }
+
+    /** Whether a gauge also grows when the kernel starts a thread or fills a cache. */
+    public static boolean holdsCaches(String gauge) {
+        return gauge.equals(UNACCOUNTED) || gauge.equals(PAGE_TABLES) || gauge.endsWith(OBJECTS);
     }
 
     /** Whether it counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */

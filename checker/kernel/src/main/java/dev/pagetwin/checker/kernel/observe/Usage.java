@@ -51,6 +51,13 @@ public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
                         .collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
     }
 
+    /** The gauges that have grown, and the events that have happened. */
+    public Usage since(Usage before) {
+        Map<String, Long> events = new HashMap<>(vmstat);
+        events.replaceAll((event, count) -> count - before.vmstat.getOrDefault(event, count));
+        return new Usage(growthSince(before), events);
+    }
+
     /** The gauges that are higher than before, with the difference. */
     public Map<String, Long> growthSince(Usage before) {
         Map<String, Long> growth = new LinkedHashMap<>();

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.oracle;
 
+import java.util.function.Predicate;
+
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.BitSet;
 import dev.pagetwin.spec.syscall.Call;
@@ -19,7 +21,7 @@ import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.vm.Vm;
 
 /**
- * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #settled}, every answer is a
+ * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is a
  * function of its arguments, since it starts from the initial state. Not thread-safe.
  *
  * <p>Every method may throw {@link Crash} and {@link GuestException}.
@@ -27,6 +29,11 @@ import dev.pagetwin.checker.kernel.vm.Vm;
 public final class Runner implements AutoCloseable {
     /** A cache fills once or a few times. A leak grows with every run. */
     public static final int LEAK_RUNS = 8;
+
+    /** Enough to pick a suspect, or while shrinking. */
+    public static final int FEW_LEAK_RUNS = 2;
+
+    private static final int SCREENING_RUNS = 3;
 
     /** What a reading of the gauges and the start of a program cost, in calls. */
     private static final int READING_COST = 30;
@@ -39,7 +46,6 @@ public final class Runner implements AutoCloseable {
     /** Each takes a QEMU process. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
 
-    private static final int MAX_REFERENCES = 64;
 
     private static final Call PLAIN = Call.of(CallType.SETUP);
 
@@ -49,8 +55,8 @@ public final class Runner implements AutoCloseable {
     /** By {@link #bootSettings}; the one that was used last comes last. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
-    /** The gauges after some setups alone. */
-    private final Map<List<Call>, Usage> references = new HashMap<>();
+    /** The gauges after a setup alone. */
+    private final Map<Call, Usage> references = new HashMap<>();
 
     /** The programs whose result is the saved point of the last VM. */
     private List<Program> saved = List.of();
@@ -75,7 +81,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The gauges of a kernel that has finished its deferred work.
+     * The gauges of a kernel that has finished its deferred work, or their growth.
      *
      * @param crash what it reported in that work, or null. Then there are no gauges.
      */
@@ -116,7 +122,8 @@ public final class Runner implements AutoCloseable {
         Vm vm = vms.remove(key);
         if (vm == null) {
             if (vms.size() == MAX_VMS) {
-                Objects.requireNonNull(vms.remove(vms.keySet().iterator().next())).close();
+                Call oldest = vms.keySet().iterator().next();
+ image.release(oldest, Objects.requireNonNull(vms.remove(oldest)));
             }
             vm = image.boot(key);
             coverage.or(vm.bootTrace().coverage());
@@ -193,39 +200,80 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs programs with every oracle. They have leaked if they leave a gauge higher than their setups alone do, and
+     * Runs programs with every oracle. They have leaked if they leave a gauge higher than a setup alone does, and
      * each repetition raises it again.
      *
      * @param runs how often a gauge must grow, at least 2
      */
     public Outcome check(List<Program> earlier, Program program, int runs) {
         List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
-        Usage before = reference(all);
         Outcome outcome = run(earlier, program, false);
         if (outcome.failure() != null) {
             return outcome;
         }
-        Map<String, Long> least = new LinkedHashMap<>();
-        for (int run = 1; run <= runs; run++) {
-            Outcome crashed = run == 1 ? null : firstCrash(all);
-            Reading reading = crashed == null ? settled(program.setup()) : new Reading(before, crashed.failure());
-            Failure crash = reading.crash();
-            if (crash != null) {
-                return outcome.failing(crash);
-            }
-            Map<String, Long> growth = reading.usage().growthSince(before);
-            if (run > 1) {
-                growth.keySet().retainAll(least.keySet());
-                least.keySet().retainAll(growth.keySet());
-                least.forEach((gauge, amount) -> growth.merge(gauge, amount, Math::min));
-            }
-            least = growth;
-            if (least.isEmpty()) {
-                return outcome;
-            }
-            before = reading.usage();
+        Reading growth = growth(all, runs, any -> true);
+        Failure crash = growth.crash();
+        if (crash != null) {
+            return outcome.failing(crash);
         }
-        return outcome.failing(leaks(least, program));
+        List<Failure> leaks = leaks(growth.usage().gauges(), program);
+        return leaks.isEmpty() ? outcome : outcome.failing(leaks);
+    }
+
+    /** What programs have added to the gauges, when they have just run from the initial state. It picks suspects. */
+    public Reading growthNow(List<Program> programs) {
+        return growth(programs, SCREENING_RUNS, Gauge::holdsCaches);
+    }
+
+    /** The same for programs that have yet to run. */
+    public Reading growthOf(List<Program> programs) {
+        Reading crashed = start(programs);
+        return crashed == null ? growthNow(programs) : crashed;
+    }
+
+    /** Repeats the programs for as long as a {@code doubted} gauge has grown in every run, and keeps the least growth. */
+    private Reading growth(List<Program> programs, int runs, Predicate<String> doubted) {
+        Call last = programs.get(programs.size() - 1).setup();
+        // The first use of zswap creates its pool.
+        Call plain = undoing(last).with(Arg.ZSWAP, programs.stream().anyMatch(one -> one.uses(Arg.ZSWAP)));
+        Reading reading = settled(last);
+        if (reading.crash() != null) {
+            return reading;
+        }
+        boolean stateKept = references.containsKey(plain);
+        Usage growth = reading.usage().since(reference(plain));
+        Map<String, Long> least = growth.gauges();
+        for (int run = 2; run <= runs && least.keySet().stream().anyMatch(doubted); run++) {
+            if (run == 2 && !stateKept) {
+                again(programs);
+            }
+            Usage before = reading.usage();
+            Outcome crashed = firstCrash(programs);
+            reading = crashed == null ? settled(last) : new Reading(Usage.NONE, crashed.failure());
+            if (reading.crash() != null) {
+                return reading;
+            }
+            Map<String, Long> more = reading.usage().growthSince(before);
+            least.keySet().retainAll(more.keySet());
+            least.replaceAll((gauge, amount) -> Math.min(amount, more.getOrDefault(gauge, amount)));
+        }
+        return new Reading(growth, null);
+    }
+
+    /** Runs programs from the initial state. Null unless they crash. */
+    private @Nullable Reading start(List<Program> programs) {
+        reset(programs.get(0).setup());
+        Outcome crashed = firstCrash(programs);
+        return crashed == null ? null : new Reading(Usage.NONE, crashed.failure());
+    }
+
+    /** Whether this is needed depends on earlier work, so it must not count towards a budget. */
+    private Reading again(List<Program> programs) {
+        long before = cost;
+        Reading crashed = start(programs);
+        Reading reading = crashed == null ? settled(programs.get(programs.size() - 1).setup()) : crashed;
+        cost = before;
+        return reading;
     }
 
     private List<Failure> leaks(Map<String, Long> growth, Program program) {
@@ -240,40 +288,32 @@ public final class Runner implements AutoCloseable {
                 .toList();
     }
 
-    /** The gauges after programs have run once from the initial state. */
-    public Reading after(List<Program> programs) {
-        reset(programs.get(0).setup());
-        Outcome crashed = firstCrash(programs);
-        return crashed == null
-                ? settled(programs.get(programs.size() - 1).setup())
-                : new Reading(Usage.NONE, crashed.failure());
-    }
-
-    /** The gauges without these programs: after their setups alone. */
-    public Usage reference(List<Program> programs) {
-        List<Call> setups = programs.stream().map(Program::setup).toList();
-        Usage usage = references.get(setups);
+    /** The gauges with no program: after a setup alone. */
+    private Usage reference(Call plain) {
+        Usage usage = references.get(plain);
         if (usage == null) {
-            Reading reading = after(setups.stream().map(one -> new Program(one, List.of())).toList());
+            Reading reading = again(List.of(new Program(plain, List.of())));
             Failure crash = reading.crash();
             if (crash != null) {
                 throw new Crash(crash);
             }
-            if (references.size() == MAX_REFERENCES) {
-                references.clear();
-            }
             usage = reading.usage();
-            references.put(setups, usage);
+            references.put(plain, usage);
         }
         return usage;
     }
 
-    /** Goes on from the present state. The setup of the last program runs again, to undo what its calls have set. */
-    public Reading settled(Call last) {
+    /** Goes on from the present state. A plain setup runs first, to undo what the last program has set. */
+    private Reading settled(Call last) {
         cost += READING_COST;
-        Outcome undone = next(new Program(last, List.of()), false);
+        Outcome undone = next(new Program(undoing(last), List.of()), false);
         Failure crash = undone.crashed() ? undone.failure() : crash(vm().settle(), 0);
         return new Reading(crash == null ? Usage.read(vm()) : Usage.NONE, crash);
+    }
+
+    /** It keeps the swap device, since a swapoff would free leaked tags. */
+    private static Call undoing(Call setup) {
+        return bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 
     private @Nullable Failure crash(Trace trace, int call) {
@@ -291,10 +331,10 @@ public final class Runner implements AutoCloseable {
         return Crashes.symbolize(stack, symbols);
     }
 
-    /** Ends the VMs. The next use boots again. */
+    /** Releases the VMs. The next use takes others. */
     @Override
     public void close() {
-        vms.values().forEach(Vm::close);
+        vms.forEach(image::release);
         vms.clear();
         saved = List.of();
     }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.vm.Vm;
+
 import dev.pagetwin.checker.kernel.triage.Bugs;
 import dev.pagetwin.checker.kernel.vm.Trace;
 
@@ -50,14 +53,19 @@ public final class Search {
         List<Result> run(Campaign campaign, List<Task> tasks, Monitor monitor);
     }
 
-    /** Runs each session in a thread of this process. */
-    public record Threads(int width) implements Engine {
+    /**
+     * Runs each session in a thread of this process.
+     *
+     * @param tested gives the VMs of the campaign's kernel
+     * @param base gives those of its base, or null
+     */
+    public record Threads(int width, Vm.Image tested, Vm.@Nullable Image base) implements Engine {
         @Override
         public List<Result> run(Campaign campaign, List<Task> tasks, Monitor monitor) {
             ExecutorService pool = Executors.newFixedThreadPool(width);
             try {
                 List<CompletableFuture<Result>> results = tasks.stream()
-                        .map(task -> CompletableFuture.supplyAsync(() -> Session.run(campaign, task, monitor), pool))
+                        .map(task -> CompletableFuture.supplyAsync(() -> Session.run(campaign, tested, base, task, monitor), pool))
                         .toList();
                 CompletableFuture.allOf(results.toArray(new CompletableFuture<?>[0]))
                         .join();

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.Set;
+
 import java.util.ArrayList;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
@@ -119,39 +122,40 @@ public final class Session implements Programs.Tester {
         }
         int last = programs.size() - 1;
         boolean crashed = outcomes.get(last).crashed();
-        Runner.Reading reading = crashed ? null : runner.settled(programs.get(last).setup());
+        List<Program> sound = crashed ? programs.subList(0, last) : programs;
+        long start = runner.cost() - statistics.get(Statistics.TRIAGE);
+        Runner.Reading growth = crashed ? null : runner.growthNow(sound);
         for (int i = 0; i <= last && !monitor.requested(); i++) {
             triage(programs.subList(0, i), outcomes.get(i));
         }
-        List<Program> sound = crashed ? programs.subList(0, last) : programs;
         if (!sound.isEmpty() && !monitor.requested()) {
-            long start = runner.cost() - statistics.get(Statistics.TRIAGE);
-            reading = reading == null ? runner.after(sound) : reading;
-            statistics.add(runner.reference(sound), reading.usage());
-            locate(sound, reading);
-            statistics.add("cost of leak checks", runner.cost() - statistics.get(Statistics.TRIAGE) - start);
+            growth = growth == null ? runner.growthOf(sound) : growth;
+            statistics.add(growth.usage());
+            locate(sound, growth);
         }
+        statistics.add("cost of leak checks", runner.cost() - statistics.get(Statistics.TRIAGE) - start);
     }
 
     /** Finds the programs that have raised a gauge or caused a late crash. Returns whether there was any. */
-    private boolean locate(List<Program> programs, Runner.Reading reading) {
-        Map<String, Long> growth = growth(programs, reading);
-        if (growth.isEmpty() && reading.crash() == null || monitor.requested()) {
+    private boolean locate(List<Program> programs, Runner.Reading growth) {
+        Map<String, Long> gauges = growth.usage().gauges();
+        if (gauges.isEmpty() && growth.crash() == null || monitor.requested()) {
             return false;
         }
         int last = programs.size() - 1;
         if (last > 0) {
-            List<Program> first = programs.subList(0, programs.size() / 2);
-            List<Program> second = programs.subList(first.size(), programs.size());
-            Runner.Reading half = runner.after(first);
-            boolean explained = reading.crash() == null ? growth(first, half).equals(growth) : half.crash() != null;
-            boolean inFirst = locate(first, half);
-            if (explained || locate(second, runner.after(second)) || inFirst) {
+            List<Program> first = suspects(programs, gauges.keySet());
+            List<Program> second = new ArrayList<>(programs);
+            first.forEach(second::remove);
+            Runner.Reading part = runner.growthOf(first);
+            boolean explained = growth.crash() == null ? part.usage().gauges().equals(gauges) : part.crash() != null;
+            boolean inFirst = locate(first, part);
+            if (explained || locate(second, runner.growthOf(second)) || inFirst) {
                 return true;
             }
         }
         // One program, or some that fail only together.
-        Outcome outcome = runner.check(programs.subList(0, last), programs.get(last), Runner.LEAK_RUNS);
+        Outcome outcome = runner.check(programs.subList(0, last), programs.get(last), Runner.FEW_LEAK_RUNS);
         Failure failure = outcome.failure();
         if (failure != null && failure.call() == 0) {
             triage(programs.subList(0, last), outcome);
@@ -159,8 +163,13 @@ public final class Session implements Programs.Tester {
         return true;
     }
 
-    private Map<String, Long> growth(List<Program> programs, Runner.Reading reading) {
-        return reading.usage().growthSince(runner.reference(programs));
+    /** The part to try first. Most leaks of released kernels are on error paths or in hugetlb. */
+    private static List<Program> suspects(List<Program> programs, Set<String> gauges) {
+        boolean hugetlb = gauges.stream().anyMatch(gauge -> gauge.contains("hugetlb"));
+        List<Program> likely = programs.stream()
+                .filter(program -> program.uses(hugetlb ? Arg.HUGETLB : Arg.FAIL_NTH))
+                .toList();
+        return likely.isEmpty() || likely.size() == programs.size() ? programs.subList(0, programs.size() / 2) : likely;
     }
 
     /** Work on new bugs that keep coming counts against the budget, so that a run on a broken kernel ends soon. */

@@ -75,10 +75,8 @@ public final class Statistics {
         }
     }
 
-    void add(Usage before, Usage after) {
+    void add(Usage growth) {
         add("leak checks", 1);
-        Usage.EVENTS.forEach(event -> add(
-                "vmstat " + event,
-                after.vmstat().getOrDefault(event, 0L) - before.vmstat().getOrDefault(event, 0L)));
+        growth.vmstat().forEach((event, count) -> add("vmstat " + event, count));
     }
 }

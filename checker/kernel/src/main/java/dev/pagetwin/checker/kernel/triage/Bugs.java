@@ -65,14 +65,15 @@ public final class Bugs {
         Bug bug = null;
         for (Failure failure : outcome.failures()) {
             if (bug == null || bug.known()) {
-                bug = add(new Finding(before, outcome.program(), failure));
+                Bug next = add(new Finding(before, outcome.program(), failure));
+ bug = next == null ? bug : next;
             }
         }
         return bug;
     }
 
-    /** Adds a failure, and returns its bug. */
-    public Bug add(Finding raw) {
+    /** Adds a failure, and returns its bug. Null if it was only a cache that filled. */
+    public @Nullable Bug add(Finding raw) {
         Judgement.Known known = judge.screen(raw);
         if (known != null) {
             // Its program is not shrunk, so its traits mean nothing.
@@ -85,6 +86,9 @@ public final class Bugs {
         if (alike.stream().mapToInt(Bug::count).sum() >= shrinks) {
             return seenAgain(alike.get(0));
         }
+        if (judge.isCache(raw)) {
+ return null;
+}
         Runnable discard = listener.save(raw);
         Judgement judgement = judge.judge(raw, listener.shrinks());
         Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));

@@ -63,6 +63,11 @@ public final class Judge {
         return failsAlike(base, raw.alone()) ? known(raw, Rule.SAME_ON_BASE) : null;
     }
 
+    /** Whether a gauge that grew in a few runs stops growing in more. That is a cache, and no failure. */
+    public boolean isCache(Finding raw) {
+        return raw.failure().kind() == Failure.Kind.LEAK && raw.repeatedOn(tested) == null;
+    }
+
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
     public Judgement judge(Finding raw, boolean shrink) {
         Finding alone = raw.alone().repeatedOn(tested);
@@ -132,7 +137,7 @@ public final class Judge {
     /** The same failure at the same call. Of a leak, at least as much: a smaller one hides nothing. */
     private static boolean failsAlike(Runner runner, Finding finding) {
         Failure ours = finding.failure();
-        Outcome outcome = finding.runOn(runner, Shrinker.LEAK_RUNS);
+        Outcome outcome = finding.runOn(runner, Runner.FEW_LEAK_RUNS);
         if (ours.kind() == Failure.Kind.LEAK) {
             return outcome.failures().stream()
                     .anyMatch(theirs -> theirs.sameAs(ours) && theirs.amount() >= ours.amount());

@@ -32,9 +32,6 @@ public final class Shrinker {
     private static final long BUDGET = 50_000;
 
     private static final long BUDGET_IF_KNOWN = 2500;
-    /** Enough while shrinking. The result is confirmed with more. */
-    static final int LEAK_RUNS = 2;
-
     private static final int SHORT = 40;
 
     private final Runner runner;
@@ -139,7 +136,7 @@ public final class Shrinker {
     }
 
     private boolean fails(Finding candidate) {
-        Finding found = candidate.in(candidate.runOn(runner, LEAK_RUNS));
+        Finding found = candidate.in(candidate.runOn(runner, Runner.FEW_LEAK_RUNS));
         if (found == null || !wanted.test(found)) {
             return false;
         }

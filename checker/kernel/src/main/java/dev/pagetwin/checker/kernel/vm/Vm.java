@@ -14,6 +14,11 @@ public interface Vm extends AutoCloseable {
         /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
         Vm boot(Call setup);
 
+        /** Takes back a VM that was booted for this setup. */
+        default void release(Call setup, Vm vm) {
+            vm.close();
+        }
+
         /** Why runs on two CPUs would not repeat, or null if they do. */
         default @Nullable String oneCpuBecause() {
             return null;

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.vm.VmPool;
+
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.triage.Judgement;
@@ -85,7 +87,7 @@ final class KernelRun {
 
     /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */
     static Done run(KernelTarget target, RunContext context, KernelSummary summary, Consumer<KernelRun> command) {
-        try (Runner runner = new Runner(target.vm())) {
+        try (VmPool vms = new VmPool(target.vm()); Runner runner = new Runner(vms)) {
             return run(target, runner, null, context, summary, command);
         }
     }
@@ -169,7 +171,7 @@ final class KernelRun {
         Long steps = context.budget().steps();
         long calls = steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE;
         KernelMonitor monitor = new KernelMonitor(context, failures, state::save);
-        Search.Engine engine = target.search().engine(state.start().width());
+        Search.Engine engine = engine(state.start().width());
         // After the search of a patch, that of its base or a second one may follow.
         OverallProgress.stage(context, target.base() == null ? 1 : 0.7);
         Search.Result search = search(state.campaign(), state.start().result(), calls, engine, monitor);
@@ -203,6 +205,16 @@ final class KernelRun {
         monitor.unshrunk().forEach(summary::unshrunk);
     }
 
+    /** The sessions take over the VMs that are booted already. */
+    private Search.Engine engine(int width) {
+        Runner unpatched = base;
+        runner.close();
+        if (unpatched != null) {
+            unpatched.close();
+        }
+        return target.search().engine(width, runner.image(), unpatched == null ? null : unpatched.image());
+    }
+
     private Search.Result search(
             Campaign of, Search.Result start, long calls, Search.Engine engine, KernelMonitor monitor) {
         monitor.begin(start, calls);
@@ -232,7 +244,7 @@ final class KernelRun {
             Stream.ofNullable(replayOn(runner, KernelInput.read(target.regressions().get(i))).finding()).forEach(found::add);
         }
         KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
-        Search.Engine engine = target.search().engine(target.search().width(context));
+        Search.Engine engine = engine(target.search().width(context));
         OverallProgress.stage(context, 1);
         Search.Result search = search(campaign, Search.Result.initial(List.of()), DEFAULT_CALLS, engine, monitor);
         monitor.end(search);

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import java.util.HashMap;
+import dev.pagetwin.checker.kernel.vm.VmPool;
+
 import dev.pagetwin.checker.kernel.triage.Timing;
 
 import dev.pagetwin.checker.cex.Counterexamples;
@@ -59,7 +62,7 @@ final class LinuxRun implements AutoCloseable {
     private final Stacks stacks;
 
     /** They stay booted for the whole command. */
-    private final List<Runner> runners = new ArrayList<>();
+    private final Map<Runner, VmPool> runners = new HashMap<>();
 
     /** A base kernel that boots. */
     private record Base(Build build, VmConfig vm, Runner runner) {}
@@ -200,14 +203,16 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private Runner runner(VmConfig vm) {
-        Runner runner = new Runner(vm);
-        runners.add(runner);
+        VmPool vms = new VmPool(vm);
+        Runner runner = new Runner(vms);
+        runners.put(runner, vms);
         return runner;
     }
 
     @Override
     public void close() {
-        runners.forEach(Runner::close);
+        runners.keySet().forEach(Runner::close);
+ runners.values().forEach(VmPool::close);
     }
 
     /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */

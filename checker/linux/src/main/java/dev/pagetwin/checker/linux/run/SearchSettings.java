@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.vm.Vm;
+
 import dev.pagetwin.checker.kernel.campaign.ClusterEngine;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
@@ -31,8 +33,8 @@ public record SearchSettings(
         return cluster == null ? Runtime.getRuntime().availableProcessors() : cluster.cores();
     }
 
-    Search.Engine engine(int width) {
-        return cluster == null ? new Search.Threads(width) : new ClusterEngine(cluster, width, cache, mirror);
+    Search.Engine engine(int width, Vm.Image tested, Vm.@Nullable Image base) {
+        return cluster == null ? new Search.Threads(width, tested, base) : new ClusterEngine(cluster, width, cache, mirror);
     }
 
     /** Whether the same options give the same search again. */
