@@ -46,8 +46,7 @@ class KernelFaultsTest {
         FakeCache.fill(cache);
         // For another page size, so that it is skipped and each fault meets the search.
         Finding finding = new Finding(
-                Program.parse("setup; mmap"),
-                new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
+                Program.parse("setup; mmap"), new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
         Files.writeString(regressions.resolve("a.cex"), new KernelCex("6.12", 16384, "none", finding).print());
     }
 
@@ -125,8 +124,7 @@ class KernelFaultsTest {
     @Test
     void aNewerQemuGetsOneCpuOfAFixedModel() throws IOException {
         Finding race = new Finding(
-                Program.parse("setup cpus=2; mmap"),
-                new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
+                Program.parse("setup cpus=2; mmap"), new Failure(Failure.Kind.LOST_TAGS, "", 1, "none", "", null, 0));
         Files.writeString(regressions.resolve("race.cex"), new KernelCex("6.12", 4096, "none", race).print());
 
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
 import java.io.UncheckedIOException;

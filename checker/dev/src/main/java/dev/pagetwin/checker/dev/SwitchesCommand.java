@@ -11,8 +11,8 @@ import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.triage.Shrinker;
+import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.LineTable;
@@ -195,7 +195,8 @@ final class SwitchesCommand extends KernelBenchmark {
             // A short program replays faster and more reliably.
             try (Runner runner = new Runner(with(clean, batch))) {
                 long end = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-                finding = Shrinker.shrink(runner, clean.kernel(), () -> System.nanoTime() > end, raw, any -> true, any -> false);
+                finding = Shrinker.shrink(
+                        runner, clean.kernel(), () -> System.nanoTime() > end, raw, any -> true, any -> false);
             }
         }
         Finding confirmed = replay(clean, batch, finding);
@@ -229,7 +230,9 @@ final class SwitchesCommand extends KernelBenchmark {
         try (Runner runner = new Runner(with(clean, on))) {
             Outcome outcome = Timing.replay(runner, finding);
             Failure failure = outcome.failure();
-            return failure == null || !on.isEmpty() && failure.source() != finding.failure().source()
+            return failure == null
+                            || !on.isEmpty()
+                                    && failure.source() != finding.failure().source()
                     ? null
                     : new Finding(finding.earlier(), outcome.program(), failure);
         } catch (Runner.Crash crash) {

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.dev;
 
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cli.Ran;
@@ -14,6 +12,7 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.spec.syscall.Program;
@@ -63,7 +62,8 @@ class StockKernelTest {
                 "/sys/kernel/mm/no-such-file=1",
                 "/proc/sys/vm/swappiness=much",
                 "/sys/kernel/debug/fault_around_bytes=8192")) {
-            assertThat(((VmConfig) runner.image()).refusedSettings(runner.vm()).values()).containsExactly("ENOENT", "EINVAL");
+            assertThat(((VmConfig) runner.image()).refusedSettings(runner.vm()).values())
+                    .containsExactly("ENOENT", "EINVAL");
             assertThat(runner.run(Program.parse("setup; tune knob=fault-around; mmap; store; madvise.pageout; load"))
                             .judged())
                     .isEqualTo(5);
@@ -114,8 +114,7 @@ class StockKernelTest {
         Program program = Program.parse(
                 "setup pages=2 below=1 tagged=yes origin=44 sealed=yes; mmap len=2 map=shared mte=yes;"
                         + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
-        Finding finding =
-                new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
+        Finding finding = new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
         Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
         assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: 1 PASS");
     }
@@ -123,8 +122,7 @@ class StockKernelTest {
     @Test
     void anInjectedBugIsDetectedAndShrunk(@TempDir Path temp) throws IOException {
         Finding finding = new Finding(
-                Program.parse(PROGRAM),
-                new Failure(Failure.Kind.LOST_TAGS, "", 7, "at swapoff", "", null, 0));
+                Program.parse(PROGRAM), new Failure(Failure.Kind.LOST_TAGS, "", 7, "at swapoff", "", null, 0));
         Path file =
                 Files.writeString(temp.resolve("swapoff.cex"), new KernelCex("6.12", 4096, "none", finding).print());
         assertThat(run(ExitCode.PASS, "replay", file, "unuse-forgets-restore", "--kernel=6.12")

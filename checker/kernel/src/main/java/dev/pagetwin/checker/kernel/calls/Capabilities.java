@@ -1,23 +1,10 @@
 package dev.pagetwin.checker.kernel.calls;
 
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.oracle.PageTables;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.QemuVersion;
-import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -1,23 +1,22 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-
-import com.google.gson.JsonDeserializationContext;
-import com.google.gson.JsonSerializationContext;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonDeserializer;
-import com.google.gson.JsonSerializer;
-import java.lang.reflect.Type;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonDeserializationContext;
+import com.google.gson.JsonDeserializer;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonSerializationContext;
+import com.google.gson.JsonSerializer;
 import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.BitSet;

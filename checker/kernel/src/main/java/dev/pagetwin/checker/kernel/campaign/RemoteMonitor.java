@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.campaign;
 
+import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import java.time.Duration;
 import java.util.HashMap;

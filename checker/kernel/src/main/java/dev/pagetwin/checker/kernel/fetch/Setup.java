@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +136,8 @@ public final class Setup {
 
     private VmConfig configure(KernelImage image, int megabytes) {
         GuestFiles files = new GuestFiles(cache);
-        return new VmConfig(host(), image.image(), files.initramfs(files.executor(this::compiler), image.modules()), megabytes);
+        return new VmConfig(
+                host(), image.image(), files.initramfs(files.executor(this::compiler), image.modules()), megabytes);
     }
 
     private <T> T locked(Supplier<T> work) {
@@ -273,7 +273,8 @@ public final class Setup {
 
     private VmHost tryQemu(Path program) {
         QemuVersion version = QemuVersion.parse(Qemu.version(program, cache.scratch()));
-        VmHost tried = new VmHost(sandboxFor(program, cache.qemuDirectory()), program, version, new GuestFiles(cache).plugin());
+        VmHost tried = new VmHost(
+                sandboxFor(program, cache.qemuDirectory()), program, version, new GuestFiles(cache).plugin());
         Directories.beside(cache.scratch(), work -> Qemu.trial(tried, work));
         return tried;
     }

@@ -1,12 +1,9 @@
 package dev.pagetwin.checker.kernel.observe;
 
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
-
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.checker.kernel.oracle.PageTables;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,9 @@
 package dev.pagetwin.checker.kernel.observe;
 
 import dev.pagetwin.checker.kernel.vm.Vm;
-
-import java.util.List;
-import dev.pagetwin.checker.kernel.search.Statistics;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -47,8 +45,7 @@ public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
         String vmstat = once.apply("/proc/vmstat");
         return new Usage(
                 gauges,
-                EVENTS.stream()
-                        .collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
+                EVENTS.stream().collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
     }
 
     /** The gauges that have grown, and the events that have happened. */

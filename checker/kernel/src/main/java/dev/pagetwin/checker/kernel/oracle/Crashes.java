@@ -37,7 +37,7 @@ final class Crashes {
                     .limit(MAX_LINES)
                     .collect(Collectors.joining("\n"));
             Failure.Kind kind = kind(line);
- return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
+            return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
         }
         if (trace.end() != Trace.End.STALLED) {
             return null;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import java.util.stream.Collectors;
-import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.stream.Stream;
 import dev.pagetwin.spec.syscall.Violation;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One way in which a kernel violated the specification.
@@ -83,7 +83,8 @@ public record Failure(
      * @throws IllegalArgumentException with what was found and what was expected
      */
     public static Failure titled(Source source, String title) {
-        List<Kind> kinds = Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
+        List<Kind> kinds =
+                Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
         for (Kind kind : kinds) {
             if (title.equals(kind.text)) {
                 return of(kind, 0, "");

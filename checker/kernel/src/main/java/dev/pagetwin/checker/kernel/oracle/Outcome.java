@@ -23,7 +23,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param failures none or one; or a leak for each gauge that grew, the most telling first
  * @param abandoned why the rest was not judged although nothing failed, or null
  */
-public record Outcome(Program program, Trace trace, int judged, List<Failure> failures, @Nullable String abandoned) {
+public record Outcome(
+        Program program,
+        Trace trace,
+        int judged,
+        List<Failure> failures,
+        @Nullable String abandoned) {
     private static final int SIGKILL = 9;
     private static final long ENOMEM = 12;
     private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -ENOMEM, -14L /* EFAULT */);
@@ -137,12 +142,7 @@ public record Outcome(Program program, Trace trace, int judged, List<Failure> fa
             return of(program, trace, judged, null, "the OOM killer ended a process");
         }
         String message = "a process " + Signals.ending(trace.waitStatus());
-        return of(
-                program,
-                trace,
-                judged,
-                Failure.of(Failure.Kind.PROCESS_DIED, judged + 1, message),
-                null);
+        return of(program, trace, judged, Failure.of(Failure.Kind.PROCESS_DIED, judged + 1, message), null);
     }
 
     public Outcome failing(Failure failure) {

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Vma;
@@ -21,7 +20,6 @@ public final class PageTables {
     private static final long ATTRIBUTES = 7 << 2 | USER | 3 << 8 | 1 << 11 | 3L << 53;
 
     private PageTables() {}
-
 
     public static boolean valid(long descriptor) {
         return (descriptor & VALID) != 0;
@@ -54,9 +52,7 @@ public final class PageTables {
                     contiguous(descriptor) ? broken(descriptors, i, index, pageSize, memory.pages() << order) : null;
             if (broken != null) {
                 return Failure.of(
-                        Failure.Kind.BROKEN_CONTPTE,
-                        call,
-                        "page " + (i >> order) + " has PTE_CONT, but " + broken);
+                        Failure.Kind.BROKEN_CONTPTE, call, "page " + (i >> order) + " has PTE_CONT, but " + broken);
             }
         }
         return null;

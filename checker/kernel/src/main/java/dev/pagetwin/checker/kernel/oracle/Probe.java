@@ -1,23 +1,19 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import dev.pagetwin.spec.syscall.CallType;
-import java.util.function.Predicate;
-import dev.pagetwin.checker.kernel.vm.Vm;
-
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -41,7 +37,9 @@ public final class Probe {
         boolean countsSlabs = vm.read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
         for (Feature feature : CallTable.features()) {
-            String reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD ? refusal(found, feature, runner) : null;
+            String reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD
+                    ? refusal(found, feature, runner)
+                    : null;
             if (reason != null) {
                 found.missing().put(feature, reason);
             }

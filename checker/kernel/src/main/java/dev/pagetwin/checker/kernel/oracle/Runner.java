@@ -1,24 +1,23 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import java.util.function.Predicate;
-
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.Usage;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
-import java.util.BitSet;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import java.util.Objects;
-import dev.pagetwin.spec.syscall.Program;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.kernel.observe.Usage;
-import dev.pagetwin.checker.kernel.vm.Vm;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is a
@@ -45,7 +44,6 @@ public final class Runner implements AutoCloseable {
 
     /** Each takes a QEMU process. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
-
 
     private static final Call PLAIN = Call.of(CallType.SETUP);
 
@@ -123,7 +121,7 @@ public final class Runner implements AutoCloseable {
         if (vm == null) {
             if (vms.size() == MAX_VMS) {
                 Call oldest = vms.keySet().iterator().next();
- image.release(oldest, Objects.requireNonNull(vms.remove(oldest)));
+                image.release(oldest, Objects.requireNonNull(vms.remove(oldest)));
             }
             vm = image.boot(key);
             coverage.or(vm.bootTrace().coverage());
@@ -152,7 +150,8 @@ public final class Runner implements AutoCloseable {
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize());
         Failure earlier = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
-        boolean inCall = stopped && earlier == null && outcome.judged() < program.calls().size();
+        boolean inCall =
+                stopped && earlier == null && outcome.judged() < program.calls().size();
         Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0);
         // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
         boolean located = earlier != null && trace.completion(earlier.call()) != null;
@@ -271,7 +270,8 @@ public final class Runner implements AutoCloseable {
     private Reading again(List<Program> programs) {
         long before = cost;
         Reading crashed = start(programs);
-        Reading reading = crashed == null ? settled(programs.get(programs.size() - 1).setup()) : crashed;
+        Reading reading =
+                crashed == null ? settled(programs.get(programs.size() - 1).setup()) : crashed;
         cost = before;
         return reading;
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;

@@ -1,14 +1,10 @@
 package dev.pagetwin.checker.kernel.search;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.kernel.vm.Vm;
-
-import dev.pagetwin.checker.kernel.triage.Bugs;
-import dev.pagetwin.checker.kernel.vm.Trace;
-
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -20,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A coverage-guided search on a kernel. It runs in rounds: the corpus is dealt out to several sessions, and their results
@@ -65,7 +62,8 @@ public final class Search {
             ExecutorService pool = Executors.newFixedThreadPool(width);
             try {
                 List<CompletableFuture<Result>> results = tasks.stream()
-                        .map(task -> CompletableFuture.supplyAsync(() -> Session.run(campaign, tested, base, task, monitor), pool))
+                        .map(task -> CompletableFuture.supplyAsync(
+                                () -> Session.run(campaign, tested, base, task, monitor), pool))
                         .toList();
                 CompletableFuture.allOf(results.toArray(new CompletableFuture<?>[0]))
                         .join();

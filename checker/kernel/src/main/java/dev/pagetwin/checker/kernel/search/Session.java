@@ -1,23 +1,22 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.spec.syscall.Arg;
-import java.util.Set;
-
-import java.util.ArrayList;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.triage.Judge;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.Vm;
 
 /**
  * The part of a search that one guest runs. Its result is a function of the campaign and the task.
@@ -49,7 +48,11 @@ public final class Session implements Programs.Tester {
 
     /** The same on other VMs than the campaign's. */
     static Search.Result run(
-            Campaign campaign, Vm.Image tested, Vm.@Nullable Image unpatched, Search.Task task, Search.Monitor monitor) {
+            Campaign campaign,
+            Vm.Image tested,
+            Vm.@Nullable Image unpatched,
+            Search.Task task,
+            Search.Monitor monitor) {
         // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
         Capabilities kernel = task.number() % 2 == 1
                 ? campaign.kernel()

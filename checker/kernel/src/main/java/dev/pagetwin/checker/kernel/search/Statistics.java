@@ -6,7 +6,6 @@ import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -17,7 +16,6 @@ public final class Statistics {
     public static final String SESSIONS = "sessions";
     /** The part of the budget that is used up, in calls. */
     public static final String SPENT = "budget spent";
-
 
     static final String TRIAGE = "cost of triage";
 

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.kernel.text;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Resource;
-import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -24,7 +23,6 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,6 +40,7 @@ public final class CReproducer {
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
     /** The only other report that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
+
     private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin replay";
     private static final int NODE_MEGABYTES = 192;
     private static final int NAME_LENGTH = 60;
@@ -56,7 +55,7 @@ public final class CReproducer {
             List<Check> checks,
             String gauges,
             String blindSpot,
- boolean dies,
+            boolean dies,
             List<Setting> settings) {}
 
     private CReproducer() {}
@@ -67,13 +66,10 @@ public final class CReproducer {
         Failure failure = cex.finding().failure();
         Violation.Mismatch value = failure.mismatch();
         List<Check> checks = value == null ? List.of() : List.of(Check.recorded(program, failure.call(), value));
-        String gauge = failure.source() == Failure.Source.LEAK
-                ? row(failure.subject(), cex.pageSize())
-                : "";
+        String gauge = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = switch (failure.source()) {
-            case OBSERVATION ->
-                value != null || dies ? "" : "the counterexample records no value to check";
+            case OBSERVATION -> value != null || dies ? "" : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
             case LEAK -> gauge.isEmpty() ? "no counter is known for this leak: use pagetwin replay" : "";
             case CRASH ->
@@ -88,13 +84,14 @@ public final class CReproducer {
                             + " changes that, the value may be legal: pagetwin replay judges the whole run.");
         }
         if (!cex.finding().earlier().isEmpty()) {
- blindSpot = "the failure needs earlier programs, which only pagetwin replay runs";
-}
+            blindSpot = "the failure needs earlier programs, which only pagetwin replay runs";
+        }
         if (failure.sensitive()) {
             notes.add(KernelCexText.SENSITIVE);
         }
         return source(
-                new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot, dies, cex.settings()), notes);
+                new Test(failure.title(), cex.pageSize(), program, checks, gauge, blindSpot, dies, cex.settings()),
+                notes);
     }
 
     /**
@@ -128,7 +125,15 @@ public final class CReproducer {
                         + " one, such as a swap-out. pagetwin replay notices that; this program does not."));
         Translator.caveats(cex, kernel).forEach(caveat -> notes.add("Differs from the model: " + caveat + "."));
         return source(
-                new Test(cex.id(), kernel.pageSize(), program, Expectations.of(program), gauges, blindSpot, false, List.of()),
+                new Test(
+                        cex.id(),
+                        kernel.pageSize(),
+                        program,
+                        Expectations.of(program),
+                        gauges,
+                        blindSpot,
+                        false,
+                        List.of()),
                 notes);
     }
 
@@ -200,9 +205,10 @@ public final class CReproducer {
     }
 
     private static List<String> commands(Program program) {
-        List<String> qemu = new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
-                .forSetup(program.setup())
-                .command());
+        List<String> qemu =
+                new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
+                        .forSetup(program.setup())
+                        .command());
         int plugin = qemu.indexOf("-plugin");
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
@@ -261,28 +267,28 @@ public final class CReproducer {
                 \t%s
                 };
                 """.formatted(
-                name.substring(0, Math.min(name.length(), NAME_LENGTH)),
-                test.pageSize(),
-                test.dies() ? 1 : 0,
-                test.blindSpot(),
-                test.settings().stream()
-                        .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
-                        .collect(Collectors.joining()),
-                rows(test.program()),
-                test.program().calls().stream()
-                        .map(Call::type)
-                        .filter(type ->
-                                !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
-                        .distinct()
-                        .map(type -> "\t[CALL_" + type + "] = 1,\n")
-                        .collect(Collectors.joining()),
-                test.checks().stream().map(Check::row).collect(Collectors.joining()),
-                test.gauges(),
-                String.join(
-                        "\n\t",
-                        wrap(Errno.common().stream()
-                                .map(error -> '"' + error + '"')
-                                .collect(Collectors.joining(", ")))));
+                        name.substring(0, Math.min(name.length(), NAME_LENGTH)),
+                        test.pageSize(),
+                        test.dies() ? 1 : 0,
+                        test.blindSpot(),
+                        test.settings().stream()
+                                .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
+                                .collect(Collectors.joining()),
+                        rows(test.program()),
+                        test.program().calls().stream()
+                                .map(Call::type)
+                                .filter(type -> !type.mayReturnError()
+                                        && !test.program().uses(Arg.UNCHECKED))
+                                .distinct()
+                                .map(type -> "\t[CALL_" + type + "] = 1,\n")
+                                .collect(Collectors.joining()),
+                        test.checks().stream().map(Check::row).collect(Collectors.joining()),
+                        test.gauges(),
+                        String.join(
+                                "\n\t",
+                                wrap(Errno.common().stream()
+                                        .map(error -> '"' + error + '"')
+                                        .collect(Collectors.joining(", ")))));
     }
 
     private static String rows(Program program) {

@@ -1,16 +1,14 @@
 package dev.pagetwin.checker.kernel.text;
 
-import dev.pagetwin.spec.syscall.CallType;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
@@ -23,6 +21,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A counterexample for a whole kernel: a program of system calls, and how a kernel failed on it.
@@ -75,8 +74,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 "call      " + failure.call(),
                 "message   " + failure.message()));
         if (failure.kind() == Failure.Kind.LEAK) {
- lines.add("amount    " + failure.amount());
-}
+            lines.add("amount    " + failure.amount());
+        }
         Violation.Mismatch value = failure.mismatch();
         if (value != null) {
             lines.add("value     " + Output.lower(value.kind()) + " page=" + value.page() + " granule="
@@ -156,7 +155,9 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 throw new IllegalArgumentException("found " + setup + ", expected cpus and kmem as in the first setup");
             }
             List<Call> calls = new ArrayList<>();
-            while (line < lines.size() && !peek().equals(RULE) && !peek().strip().startsWith(CallType.SETUP.text())) {
+            while (line < lines.size()
+                    && !peek().equals(RULE)
+                    && !peek().strip().startsWith(CallType.SETUP.text())) {
                 calls.add(Call.parse(lines.get(line++).replaceFirst("^\\s*\\d+", "")));
             }
             Program program = new Program(setup, calls);

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import java.util.stream.IntStream;
-import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Groups failures into bugs, and spares the {@link Judge} those that cannot change the verdict. Not thread-safe. */
 public final class Bugs {
@@ -50,7 +50,8 @@ public final class Bugs {
     /** The bugs that were hit here, with the number of these hits. */
     public List<Bug> hit() {
         return IntStream.range(0, bugs.size())
-                .mapToObj(i -> bugs.get(i).seenAgain(i < earlier.size() ? -earlier.get(i).count() : 0))
+                .mapToObj(i -> bugs.get(i)
+                        .seenAgain(i < earlier.size() ? -earlier.get(i).count() : 0))
                 .filter(bug -> bug.count() > 0)
                 .toList();
     }
@@ -66,7 +67,7 @@ public final class Bugs {
         for (Failure failure : outcome.failures()) {
             if (bug == null || bug.known()) {
                 Bug next = add(new Finding(before, outcome.program(), failure));
- bug = next == null ? bug : next;
+                bug = next == null ? bug : next;
             }
         }
         return bug;
@@ -87,8 +88,8 @@ public final class Bugs {
             return seenAgain(alike.get(0));
         }
         if (judge.isCache(raw)) {
- return null;
-}
+            return null;
+        }
         Runnable discard = listener.save(raw);
         Judgement judgement = judge.judge(raw, listener.shrinks());
         Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A program, and how a kernel failed on it. The failure is a function of the kernel and these programs.

@@ -1,25 +1,24 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import java.util.HashSet;
-import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import java.util.Set;
-import dev.pagetwin.checker.stop.Stop;
-import java.util.stream.Stream;
-
 import dev.pagetwin.checker.kernel.triage.Judgement.Known;
 import dev.pagetwin.checker.kernel.triage.Judgement.New;
 import dev.pagetwin.checker.kernel.triage.Judgement.Reason;
 import dev.pagetwin.checker.kernel.triage.Judgement.Rule;
 import dev.pagetwin.checker.kernel.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides whether a kernel is to blame for a failure, be its program generated or replayed. Every run starts from the
@@ -149,7 +148,9 @@ public final class Judge {
     /** In how many places of its calls a failed allocation causes a leak. One that the base has must not hide another. */
     private static long errorPaths(Runner runner, Finding finding) {
         return finding.failure().kind() == Failure.Kind.LEAK
-                ? Timing.allocations(finding).filter(other -> failsAlike(runner, other)).count()
+                ? Timing.allocations(finding)
+                        .filter(other -> failsAlike(runner, other))
+                        .count()
                 : 0;
     }
 

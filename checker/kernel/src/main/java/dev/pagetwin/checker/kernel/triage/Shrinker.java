@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
-
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -17,14 +12,18 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
 import dev.pagetwin.spec.syscall.Step;
 import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Shrinks a failing program by delta debugging, keeping its failure the same. */
 public final class Shrinker {
@@ -50,7 +49,12 @@ public final class Shrinker {
     private Failure failure;
 
     private Shrinker(
-            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> wanted, Predicate<Finding> known) {
+            Runner runner,
+            Capabilities kernel,
+            Stop stop,
+            Finding start,
+            Predicate<Finding> wanted,
+            Predicate<Finding> known) {
         this.runner = runner;
         this.kernel = kernel;
         this.stop = stop;
@@ -70,7 +74,12 @@ public final class Shrinker {
      * @param known whether a finding looks like a known bug, which deserves much less work
      */
     public static Finding shrink(
-            Runner runner, Capabilities kernel, Stop stop, Finding start, Predicate<Finding> wanted, Predicate<Finding> known) {
+            Runner runner,
+            Capabilities kernel,
+            Stop stop,
+            Finding start,
+            Predicate<Finding> wanted,
+            Predicate<Finding> known) {
         Shrinker shrinker = new Shrinker(runner, kernel, stop, start, wanted, known);
         shrinker.cutAfterFailure();
         shrinker.dropEarlier();
@@ -95,7 +104,8 @@ public final class Shrinker {
     }
 
     private int size() {
-        return earlier.stream().mapToInt(one -> 1 + one.calls().size()).sum() + program.calls().size();
+        return earlier.stream().mapToInt(one -> 1 + one.calls().size()).sum()
+                + program.calls().size();
     }
 
     private boolean attempt(Program edited) {
@@ -115,7 +125,8 @@ public final class Shrinker {
         if (calls.isEmpty()
                 || before.equals(earlier) && candidate.program().equals(program)
                 || kernel.lacks(candidate.program()) != null
-                || before.stream().anyMatch(one -> !Runner.bootSettings(one.setup()).equals(boot))
+                || before.stream()
+                        .anyMatch(one -> !Runner.bootSettings(one.setup()).equals(boot))
                 || !tried.add(candidate.programs())) {
             return false;
         }
@@ -131,8 +142,10 @@ public final class Shrinker {
                 && calls.size() < SHORT
                 && (calls.size() < program.calls().size() || before.size() < earlier.size())
                 && IntStream.of(-250, 250, -700, 700, 1800)
-                        .map(shift -> Math.max(0, Math.min(Arg.DELAY.max(), calls.get(race).get(Arg.DELAY) + shift)))
-                        .anyMatch(delay -> fails(candidate.with(candidate.program().with(race, call -> call.with(Arg.DELAY, delay)))));
+                        .map(shift -> Math.max(
+                                0, Math.min(Arg.DELAY.max(), calls.get(race).get(Arg.DELAY) + shift)))
+                        .anyMatch(delay -> fails(candidate.with(
+                                candidate.program().with(race, call -> call.with(Arg.DELAY, delay)))));
     }
 
     private boolean fails(Finding candidate) {

@@ -1,17 +1,17 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import java.util.stream.IntStream;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.Optional;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
-import java.util.function.Predicate;
 import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.oracle.Runner;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import dev.pagetwin.checker.kernel.vm.Trace;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The window of a race and the number of an allocation move from build to build. This looks for them again. */
 public final class Timing {
@@ -74,13 +74,15 @@ public final class Timing {
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
             return Stream.empty();
         }
-        Program undisturbed = finding.program().with(index, any -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
+        Program undisturbed =
+                finding.program().with(index, any -> call.with(Arg.RACE, 0).with(Arg.KILL, 0));
         Trace trace = runner.run(finding.earlier(), undisturbed.defined(), true).trace();
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
         long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
         IntStream delays = Stream.of(
-                        IntStream.rangeClosed(1, NEAR).flatMap(i -> IntStream.of(recorded + 4 * i * i, recorded - 4 * i * i)),
+                        IntStream.rangeClosed(1, NEAR)
+                                .flatMap(i -> IntStream.of(recorded + 4 * i * i, recorded - 4 * i * i)),
                         trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
                         IntStream.range(0, GRID).map(i -> (int) (Math.min(Arg.DELAY.max(), duration) * i / GRID)))
                 .flatMapToInt(some -> some)

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.checker.host.Sandbox;
-import dev.pagetwin.spec.syscall.Program;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -66,7 +65,8 @@ final class Guest implements AutoCloseable {
     }
 
     /** What this QEMU lacks for snapshots, or null. */
-    @Nullable String lacking() {
+    @Nullable
+    String lacking() {
         return lacking;
     }
 
@@ -129,7 +129,8 @@ final class Guest implements AutoCloseable {
             ByteBuffer payload = next(Objects.checkIndex(header.getInt(), MAX_MESSAGE));
             switch (type) {
                 case READY -> pageSize = payload.getInt();
-                case LACKING -> lacking = StandardCharsets.US_ASCII.decode(payload).toString();
+                case LACKING ->
+                    lacking = StandardCharsets.US_ASCII.decode(payload).toString();
                 default -> trace.add(type, call, payload);
             }
             stopped = type == Protocol.Message.STALL || type == Protocol.Message.RESET;

@@ -208,7 +208,8 @@ public final class Protocol {
         return bytes.array();
     }
 
-    private static ByteBuffer request(Request type, int calls, boolean races, boolean profile, int argument, String path) {
+    private static ByteBuffer request(
+            Request type, int calls, boolean races, boolean profile, int argument, String path) {
         return buffer(new byte[Integer.BYTES * (5 + calls * (1 + ARGS.length)) + PATH_SIZE])
                 .putInt(type.ordinal())
                 .putInt(calls)

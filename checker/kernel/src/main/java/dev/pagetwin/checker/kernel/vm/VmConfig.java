@@ -1,17 +1,16 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import dev.pagetwin.spec.syscall.Errno;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
-
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Errno;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Everything that determines a guest. It has no network, no disk and no access to the host's files.
@@ -29,7 +28,8 @@ public record VmConfig(
         int cpus,
         String parameters,
         BitSet marks,
-        List<Setting> settings) implements Vm.Image {
+        List<Setting> settings)
+        implements Vm.Image {
     /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
@@ -69,32 +69,21 @@ public record VmConfig(
     }
 
     public VmConfig withSettings(List<Setting> settings) {
-        return new VmConfig(
-                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withParameters(String parameters) {
-        return new VmConfig(
-                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     public VmConfig withMarks(BitSet marks) {
-        return new VmConfig(
-                host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
     }
 
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
         String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " : "") + parameters;
-        return new VmConfig(
-                host,
-                image,
-                initramfs,
-                megabytes,
-                setup.get(Arg.CPUS),
-                all,
-                marks,
-                settings);
+        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, marks, settings);
     }
 
     @Override
@@ -111,7 +100,9 @@ public record VmConfig(
     /** The settings that a kernel did not take at its boot, each with the name of the error. */
     public Map<Setting, String> refusedSettings(Vm vm) {
         Map<Setting, String> refused = new LinkedHashMap<>();
-        vm.bootTrace().refusedSettings().forEach((index, result) -> refused.put(settings.get(index), Errno.text(result)));
+        vm.bootTrace()
+                .refusedSettings()
+                .forEach((index, result) -> refused.put(settings.get(index), Errno.text(result)));
         return refused;
     }
 
@@ -123,7 +114,8 @@ public record VmConfig(
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(host.qemu().toString()));
-        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu " + host.qemuVersion().cpu()
+        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu "
+                + host.qemuVersion().cpu()
                 + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
                 + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
                 + " -smp " + cpus + " -m " + Protocol.NODES * megabytes;

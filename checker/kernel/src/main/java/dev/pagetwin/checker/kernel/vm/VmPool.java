@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import java.util.ArrayDeque;
 import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;

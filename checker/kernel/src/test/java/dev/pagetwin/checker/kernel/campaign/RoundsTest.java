@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +22,7 @@ import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.stop.Stop;
@@ -89,7 +88,8 @@ class RoundsTest {
                             3,
                             "",
                             "two\nlines",
-                            new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(5L)), 0));
+                            new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of(5L)),
+                            0));
             return new Search.Result(
                     List.of(new Bug(finding.signature(), new Judgement.New(finding), 1)),
                     statistics,

@@ -116,7 +116,9 @@ class ToolsTest {
         assertThat(said).singleElement().asString().endsWith("does not confine writes");
         assertThat(setup().withoutSandbox()
                         .prepare(List.of("6.12"), null)
-                        .vm().host().sandbox()
+                        .vm()
+                        .host()
+                        .sandbox()
                         .confines())
                 .isFalse();
     }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.vm.Traces;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;

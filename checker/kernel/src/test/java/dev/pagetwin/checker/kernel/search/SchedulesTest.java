@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.vm.Traces;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;

@@ -19,7 +19,8 @@ class KernelCexTest {
     static final Program RACE =
             Program.parse("setup pages=2; mmap len=2 mte=yes; stg tag=3; migrate len=2 node=1 race=1 delay=900; ldg");
     static final Violation.Mismatch LOST = new Violation.Mismatch(Violation.Kind.LOST_TAGS, 0, 0, 0, List.of(3L));
-    static final KernelCex CEX = cex(new Failure(Failure.Kind.LOST_TAGS, "", 4, "read tag 0, expected 3", "Call trace:\n\n f+0x4", LOST, 0));
+    static final KernelCex CEX =
+            cex(new Failure(Failure.Kind.LOST_TAGS, "", 4, "read tag 0, expected 3", "Call trace:\n\n f+0x4", LOST, 0));
 
     static KernelCex cex(Failure failure) {
         return new KernelCex("6.12", 4096, "pagetwin replay a.cex", new Finding(RACE, failure));
@@ -33,7 +34,14 @@ class KernelCexTest {
     void roundTrips() {
         assertThat(KernelCex.parse("a", CEX.print())).isEqualTo(CEX);
         for (Failure.Kind kind : Failure.Kind.values()) {
-            KernelCex cex = cex(new Failure(kind, kind.compareTo(Failure.Kind.LEAK) < 0 ? "" : "subject", 0, "message", "", null, kind == Failure.Kind.LEAK ? 4 : 0));
+            KernelCex cex = cex(new Failure(
+                    kind,
+                    kind.compareTo(Failure.Kind.LEAK) < 0 ? "" : "subject",
+                    0,
+                    "message",
+                    "",
+                    null,
+                    kind == Failure.Kind.LEAK ? 4 : 0));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
         }
     }

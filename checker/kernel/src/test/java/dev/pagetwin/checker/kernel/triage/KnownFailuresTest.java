@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.spec.syscall.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,11 +16,13 @@ import org.junit.jupiter.api.Test;
 class KnownFailuresTest {
     private static Failure observed(Violation.Kind kind) {
         return new Failure(
-                Failure.Kind.valueOf(kind.name()), "",
+                Failure.Kind.valueOf(kind.name()),
+                "",
                 1,
                 "",
                 "",
-                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)), 0);
+                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)),
+                0);
     }
 
     @Test

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.spec.syscall.Program;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

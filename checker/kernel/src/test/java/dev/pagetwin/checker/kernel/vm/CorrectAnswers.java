@@ -38,7 +38,8 @@ final class CorrectAnswers {
             pages.add(new Access(Fault.NONE, judged ? content(memory, call, i) : Content.ZERO));
         }
         // The calls of userfaultfd return the pages that they have filled.
-        Observation seen = new Observation(call.type().mayReturnError() && !call.type().invisible() ? call.len() : 0, pages);
+        Observation seen =
+                new Observation(call.type().mayReturnError() && !call.type().invisible() ? call.len() : 0, pages);
         // A page may need another fault and another value.
         for (int repairs = 2 * call.len() + 1; judged; repairs--) {
             try {

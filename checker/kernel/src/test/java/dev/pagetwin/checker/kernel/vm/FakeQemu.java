@@ -62,7 +62,9 @@ public final class FakeQemu {
         read(calls * Integer.BYTES * (1 + Arg.values().length));
         if (nextCall == 0) {
             long result = fault.equals("no-swap") ? -22 : 0;
-            send(Protocol.Message.RESULT, Protocol.buffer(new byte[32]).putLong(result).putLong(clock));
+            send(
+                    Protocol.Message.RESULT,
+                    Protocol.buffer(new byte[32]).putLong(result).putLong(clock));
         }
         int end = pause == Protocol.NO_CALL ? calls : pause;
         clock += end - nextCall;

@@ -157,7 +157,8 @@ public final class FakeVm implements Vm {
                 seen.result(),
                 seen.pages().stream()
                         .map(page -> new Observation.Access(
-                                page.fault(), page.content().with(Content.Field.DATA, 0, Content.GRANULES, any -> data)))
+                                page.fault(),
+                                page.content().with(Content.Field.DATA, 0, Content.GRANULES, any -> data)))
                         .toList());
     }
 
@@ -168,7 +169,8 @@ public final class FakeVm implements Vm {
             answer.messages.add(new Message(Protocol.Message.ACCESS, index, bytes(page)));
         }
         if (profile) {
-            answer.send(Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
+            answer.send(
+                    Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
         }
         long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | call.type().ordinal() * BLOCK_INSTRUCTIONS;
         answer.send(Protocol.Message.COVERAGE, index, block);

@@ -32,7 +32,12 @@ class QemuVmTest {
 
     private Vm boot(String fault) throws IOException {
         FakeCache.fill(cache);
-        return new Setup(KernelCache.at(cache), new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER)
+        return new Setup(
+                        KernelCache.at(cache),
+                        new Mirror(null, Mirror.KEYRING, false),
+                        line -> {},
+                        doing -> {},
+                        Stop.NEVER)
                 .withoutSandbox()
                 .prepare(List.of("6.12"), null)
                 .vm()

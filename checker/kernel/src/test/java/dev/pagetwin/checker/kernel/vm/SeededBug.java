@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.checker.kernel.observe.Gauge;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,13 +61,19 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
     }
 
     private static List<Call> calls(String text) {
-        return text == null ? List.of() : Stream.of(text.split(",")).map(Call::parse).toList();
+        return text == null
+                ? List.of()
+                : Stream.of(text.split(",")).map(Call::parse).toList();
     }
 
     /** The counter that a leak raises. */
     Gauge.Term counter() {
         return COUNTERS.computeIfAbsent(
-                subject, name -> Gauge.named(name, FakeVm.PAGE_SIZE).orElseThrow().terms().get(0));
+                subject,
+                name -> Gauge.named(name, FakeVm.PAGE_SIZE)
+                        .orElseThrow()
+                        .terms()
+                        .get(0));
     }
 
     /** How much its gauge has grown after it has struck so often. */

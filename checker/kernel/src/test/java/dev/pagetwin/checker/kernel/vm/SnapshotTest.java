@@ -28,9 +28,10 @@ import org.junit.jupiter.params.provider.CsvSource;
         matches = "true",
         disabledReason = "downloads QEMU and boots a kernel; run with -Pkernel")
 class SnapshotTest {
-    private static final String PREFIX = "setup pages=16 mglru=yes; mmap len=16 mte=yes; store len=16 data=1; stg len=16 tag=3;";
-    private static final Program RACE =
-            Program.parse(PREFIX + "fork child=B; madvise.pageout len=16 race=1 delay=9000; read mm=B len=16; read len=16");
+    private static final String PREFIX =
+            "setup pages=16 mglru=yes; mmap len=16 mte=yes; store len=16 data=1; stg len=16 tag=3;";
+    private static final Program RACE = Program.parse(
+            PREFIX + "fork child=B; madvise.pageout len=16 race=1 delay=9000; read mm=B len=16; read len=16");
     private static final Program OTHER = Program.parse(PREFIX + "madvise.pageout len=16 race=1; store data=2; swapoff");
 
     /** With {@code panic_on_oom=2} the kernel panics as it is told to. */
@@ -46,9 +47,11 @@ class SnapshotTest {
     }
 
     private static List<Object> contents(Trace trace) {
-        List<Object> all = new ArrayList<>(List.of(trace.end(), trace.instructions(), trace.coverage(), trace.console()));
+        List<Object> all =
+                new ArrayList<>(List.of(trace.end(), trace.instructions(), trace.coverage(), trace.console()));
         for (int call = 0; call <= RACE.calls().size(); call++) {
-            all.addAll(Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
+            all.addAll(
+                    Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
         }
         return all;
     }
@@ -85,7 +88,9 @@ class SnapshotTest {
                 assertThat(contents(vm.settle())).isEqualTo(contents(booting.settle()));
             }
             String uuid = "/proc/sys/kernel/random/uuid";
-            assertThat(vm.read(uuid).text()).isNotEmpty().isEqualTo(booting.read(uuid).text());
+            assertThat(vm.read(uuid).text())
+                    .isNotEmpty()
+                    .isEqualTo(booting.read(uuid).text());
         }
     }
 
@@ -95,8 +100,11 @@ class SnapshotTest {
         VmHost host = stock.host();
         String binary = Files.readString(host.plugin(), StandardCharsets.ISO_8859_1);
         Path plugin = Files.writeString(
-                directory.resolve("plugin.so"), binary.replace("tlb_destroy", "tlb_missing"), StandardCharsets.ISO_8859_1);
-        VmConfig config = stock.on(new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
+                directory.resolve("plugin.so"),
+                binary.replace("tlb_destroy", "tlb_missing"),
+                StandardCharsets.ISO_8859_1);
+        VmConfig config = stock.on(
+                new VmHost(host.sandbox(), host.qemu(), host.qemuVersion(), plugin), stock.image(), stock.initramfs());
         try (Vm vm = config.boot(RACE.setup())) {
             assertThat(vm.slowBecause()).startsWith("QEMU lacks the symbol tlb_missing");
             vm.runTo(RACE, 3, false);

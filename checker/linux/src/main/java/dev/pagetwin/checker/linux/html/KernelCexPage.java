@@ -39,7 +39,9 @@ public final class KernelCexPage {
         model.put("found", value == null ? "" : KernelCexText.value(value, value.found()));
         model.put("expected", value == null ? "" : expected(value));
         model.put("advice", failure.sensitive() ? KernelCexText.SENSITIVE : "");
-        model.put("earlier", cex.finding().earlier().stream().map(Program::toString).toList());
+        model.put(
+                "earlier",
+                cex.finding().earlier().stream().map(Program::toString).toList());
         model.put("setup", program.setup().toString());
         model.put("processes", Arg.MM.words().subList(0, processes));
         model.put("steps", steps(program, failure.call(), processes));

@@ -52,7 +52,8 @@ final class BaseFailures {
                 Baseline.NONE,
                 context.errors());
         List<KernelCex> found = new ArrayList<>();
-        List<TestResult> problems = KernelRun.run(base, own, new KernelSummary(false), run -> found.addAll(run.survey()))
+        List<TestResult> problems = KernelRun.run(
+                        base, own, new KernelSummary(false), run -> found.addAll(run.survey()))
                 .result()
                 .tests();
         if (!problems.isEmpty() || context.stop().requested()) {

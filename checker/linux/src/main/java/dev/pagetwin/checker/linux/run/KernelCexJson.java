@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.spec.syscall.Program;
-
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
@@ -11,6 +9,7 @@ import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 
 /** A kernel counterexample as JSON. Each call has all its arguments, defaults included. */
@@ -22,7 +21,10 @@ public final class KernelCexJson {
         json.addProperty("kernel", cex.kernel());
         json.addProperty("pageSize", cex.pageSize());
         json.addProperty("replay", cex.replay());
-        json.add("earlier", Json.strings(cex.finding().earlier().stream().map(Program::toString).toList()));
+        json.add(
+                "earlier",
+                Json.strings(
+                        cex.finding().earlier().stream().map(Program::toString).toList()));
         json.add("setup", call(cex.finding().program().setup()));
         json.add("calls", Json.array(cex.finding().program().calls(), KernelCexJson::call));
         json.add("failure", failure(cex.finding().failure()));

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -9,6 +7,7 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -116,7 +115,8 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
             note = "; known by rule " + known.rule().text();
         } else if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
             String seed = target.search().repeatable(context) ? "; found with --seed " + context.seed() : "";
-            note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": " + unconfirmed.why().text() + seed;
+            note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": "
+                    + unconfirmed.why().text() + seed;
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         }

@@ -1,16 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.vm.VmPool;
-
-import dev.pagetwin.checker.kernel.observe.Gauge;
-import dev.pagetwin.checker.kernel.triage.Judge;
-import dev.pagetwin.checker.kernel.triage.Judgement;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.triage.Timing;
-
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Probe;
@@ -21,10 +14,13 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judge;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.triage.Shrinker;
 import dev.pagetwin.checker.kernel.triage.Signature;
+import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.Budget;
@@ -32,14 +28,13 @@ import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -74,7 +69,12 @@ final class KernelRun {
     private final List<Bug> reported = new ArrayList<>();
 
     private KernelRun(
-            KernelTarget target, RunContext context, Runner runner, @Nullable Runner base, Campaign campaign, KernelSummary summary) {
+            KernelTarget target,
+            RunContext context,
+            Runner runner,
+            @Nullable Runner base,
+            Campaign campaign,
+            KernelSummary summary) {
         this.target = target;
         this.context = context;
         this.runner = runner;
@@ -87,14 +87,20 @@ final class KernelRun {
 
     /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */
     static Done run(KernelTarget target, RunContext context, KernelSummary summary, Consumer<KernelRun> command) {
-        try (VmPool vms = new VmPool(target.vm()); Runner runner = new Runner(vms)) {
+        try (VmPool vms = new VmPool(target.vm());
+                Runner runner = new Runner(vms)) {
             return run(target, runner, null, context, summary, command);
         }
     }
 
     /** The same on the caller's runners of the target's kernel and of its base. */
     static Done run(
-            KernelTarget target, Runner runner, @Nullable Runner base, RunContext given, KernelSummary summary, Consumer<KernelRun> command) {
+            KernelTarget target,
+            Runner runner,
+            @Nullable Runner base,
+            RunContext given,
+            KernelSummary summary,
+            Consumer<KernelRun> command) {
         RunContext context = OverallProgress.in(given);
         KernelRun run = null;
         Capabilities kernel = null;
@@ -192,7 +198,8 @@ final class KernelRun {
         boolean failed = search.bugs().stream().anyMatch(Bug::isNew);
         for (Bug bug : search.bugs()) {
             // --fail-fast interrupts the work on other failures.
-            boolean cutShort = failed && !context.stop().requested()
+            boolean cutShort = failed
+                    && !context.stop().requested()
                     && bug.judgement() instanceof Judgement.Unconfirmed unconfirmed
                     && unconfirmed.why() == Judgement.Reason.INTERRUPTED;
             if (!cutShort && (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug)))) {
@@ -241,7 +248,11 @@ final class KernelRun {
         OverallProgress.stage(context, 0.1);
         for (int i = 0; i < target.regressions().size() && !context.stop().requested(); i++) {
             context.progress().at("replaying", i, target.regressions().size());
-            Stream.ofNullable(replayOn(runner, KernelInput.read(target.regressions().get(i))).finding()).forEach(found::add);
+            Stream.ofNullable(replayOn(
+                                    runner,
+                                    KernelInput.read(target.regressions().get(i)))
+                            .finding())
+                    .forEach(found::add);
         }
         KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
         Search.Engine engine = engine(target.search().width(context));
@@ -260,14 +271,17 @@ final class KernelRun {
     /** Reports which failures of the base are gone, unless the patch has failed. */
     void findFixed(Supplier<List<KernelCex>> ofBase) {
         if (regressions.isEmpty() && !context.stop().requested()) {
-            summary.fixed(ofBase.get().stream().flatMap(cex -> fixed(cex.finding())).toList());
+            summary.fixed(
+                    ofBase.get().stream().flatMap(cex -> fixed(cex.finding())).toList());
         }
     }
 
     /** A fix is a failure that would be new if the patch were taken back, and that this run has not met elsewhere. */
     private Stream<Finding> fixed(Finding ofBase) {
         Runner unpatched = base;
-        if (unpatched == null || !PatchVerdict.canShowFix(ofBase) || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))) {
+        if (unpatched == null
+                || !PatchVerdict.canShowFix(ofBase)
+                || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))) {
             return Stream.empty();
         }
         Judge reversed = new Judge(unpatched, campaign.kernel(), runner, campaign.baseline(), context.stop());
@@ -293,7 +307,9 @@ final class KernelRun {
             if (finding != null) {
                 test = failed(input, finding, check);
             } else if (unpatched != null && !check && result.verdict() == Verdict.PASS) {
-                Stream.ofNullable(replayOn(unpatched, input).finding()).flatMap(this::fixed).forEach(fixed::add);
+                Stream.ofNullable(replayOn(unpatched, input).finding())
+                        .flatMap(this::fixed)
+                        .forEach(fixed::add);
             }
             tests.add(test);
             summary.add(test);
@@ -304,14 +320,19 @@ final class KernelRun {
 
     private TestResult failed(KernelInput input, Finding finding, boolean check) {
         // One bug fails many files: only the first is shrunk and reported in full.
-        boolean repeated = check && regressions.values().stream().anyMatch(seen -> seen.failure().sameAs(finding.failure()));
+        boolean repeated = check
+                && regressions.values().stream().anyMatch(seen -> seen.failure().sameAs(finding.failure()));
         Judgement judgement = judge.judge(finding, check && base != null && !repeated);
         Bug bug = new Bug(judgement.finding().signature(), judgement, 1);
         boolean secret = check && failures.of(bug).withheld(bug.finding());
         if (repeated && bug.isNew()) {
             return failures.replayed(input.name(), bug).withDetail("");
         }
-        return noted(bug, secret || check && base != null && !bug.known() ? failures.found(bug) : failures.replayed(input.name(), bug));
+        return noted(
+                bug,
+                secret || check && base != null && !bug.known()
+                        ? failures.found(bug)
+                        : failures.replayed(input.name(), bug));
     }
 
     private StepReplay.Result replayOn(Runner guest, KernelInput input) {
@@ -333,9 +354,13 @@ final class KernelRun {
         Failure failure = outcome.failure();
         String abandoned = outcome.abandoned();
         if (failure != null) {
-            return new StepReplay.Result(Verdict.FAIL, failure.text(), new Finding(cex.finding().earlier(), outcome.program(), failure));
+            return new StepReplay.Result(
+                    Verdict.FAIL, failure.text(), new Finding(cex.finding().earlier(), outcome.program(), failure));
         }
-        if (!kernel.countsSlabs() && Gauge.named(cex.finding().failure().subject(), cex.pageSize()).filter(Gauge::slab).isPresent()) {
+        if (!kernel.countsSlabs()
+                && Gauge.named(cex.finding().failure().subject(), cex.pageSize())
+                        .filter(Gauge::slab)
+                        .isPresent()) {
             return skip(KernelSummary.NO_SLABS);
         }
         return abandoned == null
@@ -364,9 +389,13 @@ final class KernelRun {
                 ? judgement.finding()
                 : Shrinker.shrink(runner, campaign.kernel(), context.stop(), start, any -> true, any -> false);
         if (base != null) {
-            summary.line("base", judgement instanceof Judgement.Known known
-                    ? known.rule().text()
-                    : judgement instanceof Judgement.Unconfirmed doubt ? doubt.why().text() : "does not have this failure");
+            summary.line(
+                    "base",
+                    judgement instanceof Judgement.Known known
+                            ? known.rule().text()
+                            : judgement instanceof Judgement.Unconfirmed doubt
+                                    ? doubt.why().text()
+                                    : "does not have this failure");
         }
         KernelFailures rules = failures.of(new Bug(shrunk.signature(), judgement, 1));
         Path output = rules.path(

@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-import java.util.LinkedHashSet;
-import java.util.Set;
-
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -12,6 +8,7 @@ import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -29,9 +26,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -195,7 +194,8 @@ final class KernelSummary {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
             if (bug.judgement() instanceof Judgement.Known known) {
-                titles.computeIfAbsent(known.rule(), any -> new LinkedHashSet<>()).add(bug.signature().title());
+                titles.computeIfAbsent(known.rule(), any -> new LinkedHashSet<>())
+                        .add(bug.signature().title());
             }
         }
         titles.forEach((rule, some) -> {

@@ -51,12 +51,14 @@ public record KernelTarget(
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInput::read).toList();
-        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.replay(inputs)).result();
+        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.replay(inputs))
+                .result();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInput.readCalls(file);
-        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.shrink(calls, file)).result();
+        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.shrink(calls, file))
+                .result();
     }
 }

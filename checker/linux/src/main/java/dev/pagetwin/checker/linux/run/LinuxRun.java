@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.HashMap;
-import dev.pagetwin.checker.kernel.vm.VmPool;
-
-import dev.pagetwin.checker.kernel.triage.Timing;
-
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -13,9 +8,11 @@ import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.build.KernelBuilder;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
@@ -38,6 +35,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -151,7 +149,13 @@ final class LinuxRun implements AutoCloseable {
     RunResult shrink(KernelInput.Calls input, Path file) {
         Base base = bootBase();
         KernelTarget kernel = kernel(kernels.vm(patched), base);
-        KernelRun.run(kernel, runner(kernel.vm()), base == null ? null : base.runner(), context, summary, run -> run.shrink(input, file));
+        KernelRun.run(
+                kernel,
+                runner(kernel.vm()),
+                base == null ? null : base.runner(),
+                context,
+                summary,
+                run -> run.shrink(input, file));
         return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from the initial state");
     }
 
@@ -212,7 +216,7 @@ final class LinuxRun implements AutoCloseable {
     @Override
     public void close() {
         runners.keySet().forEach(Runner::close);
- runners.values().forEach(VmPool::close);
+        runners.values().forEach(VmPool::close);
     }
 
     /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */
@@ -237,8 +241,7 @@ final class LinuxRun implements AutoCloseable {
         if (repeatable.size() < failures.size()) {
             summary.line(
                     KernelSummary.SKIPPED,
-                    Phrases.count(failures.size() - repeatable.size(), "race")
-                            + " of the base in the check for fixes");
+                    Phrases.count(failures.size() - repeatable.size(), "race") + " of the base in the check for fixes");
         }
         return repeatable;
     }
@@ -269,12 +272,14 @@ final class LinuxRun implements AutoCloseable {
     private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
         KernelTarget kernel = kernel(kernels.vm(patched).withMarks(coverage.marks()), base);
         Runner runner = runner(kernel.vm());
-        KernelRun.Done done = KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
+        KernelRun.Done done =
+                KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
         OverallProgress.stage(context, 0.9);
         CoverageReport report = coverage.measure(done.coverage());
         Capabilities features = done.kernel();
-        List<TestResult> lost =
-                base == null || features == null ? List.of() : PatchVerdict.lostFeatures(featuresOf(base, features), features);
+        List<TestResult> lost = base == null || features == null
+                ? List.of()
+                : PatchVerdict.lostFeatures(featuresOf(base, features), features);
         List<TestResult> found = new ArrayList<>(lost);
         context.baseline().apply(summary.result()).tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
@@ -286,7 +291,11 @@ final class LinuxRun implements AutoCloseable {
             } else if (finding != null
                     && features != null
                     && (explained.add(finding.failure().title()) || test.counterexample() != null)) {
-                tests.add(explain(test, finding, coverage.lines(instructions(runner, finding)), new KernelFailures(kernel, features, context, true)));
+                tests.add(explain(
+                        test,
+                        finding,
+                        coverage.lines(instructions(runner, finding)),
+                        new KernelFailures(kernel, features, context, true)));
             } else {
                 boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
                 TestResult told =
@@ -306,7 +315,8 @@ final class LinuxRun implements AutoCloseable {
 
     private TestResult explain(TestResult test, Finding finding, CoverageReport ran, KernelFailures failures) {
         Failure failure = finding.failure();
-        Finding located = new Finding(finding.earlier(), finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
+        Finding located = new Finding(
+                finding.earlier(), finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
         Path file = test.counterexample();
         return new PatchReport(series, context)
                 .explain(
@@ -318,7 +328,9 @@ final class LinuxRun implements AutoCloseable {
 
     private static BitSet instructions(Runner runner, Finding finding) {
         try {
-            return runner.run(finding.earlier(), finding.program(), false).trace().coverage();
+            return runner.run(finding.earlier(), finding.program(), false)
+                    .trace()
+                    .coverage();
         } catch (GuestException | Runner.Crash e) {
             return new BitSet();
         }
@@ -327,7 +339,9 @@ final class LinuxRun implements AutoCloseable {
     private Verdict after(Series.Patch patch, Finding finding) {
         try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
             // The program may also meet an unrelated bug of the base.
-            return Timing.replay(runner, finding).failures().stream().anyMatch(finding.failure()::sameAs) ? Verdict.FAIL : Verdict.PASS;
+            return Timing.replay(runner, finding).failures().stream().anyMatch(finding.failure()::sameAs)
+                    ? Verdict.FAIL
+                    : Verdict.PASS;
         } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
             return Verdict.SKIP;
         }
@@ -337,7 +351,7 @@ final class LinuxRun implements AutoCloseable {
         return PatchVerdict.firstFailing(series.patches(), one -> {
             try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
                 Capabilities features = Probe.features(runner);
- return PatchVerdict.atBoot(failure, featuresOf(base, features), features);
+                return PatchVerdict.atBoot(failure, featuresOf(base, features), features);
             } catch (Runner.Crash crash) {
                 return failure.name().equals(KernelRun.BOOT) ? Verdict.FAIL : Verdict.SKIP;
             } catch (BadInput | Unsupported | GuestException e) {

@@ -6,10 +6,8 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
 import java.util.function.Function;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The rules that decide what a patch series is blamed for. */
 final class PatchVerdict {

@@ -1,11 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.vm.Vm;
-
 import dev.pagetwin.checker.kernel.campaign.ClusterEngine;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.RunContext;
 import java.nio.file.Path;
@@ -34,7 +33,9 @@ public record SearchSettings(
     }
 
     Search.Engine engine(int width, Vm.Image tested, Vm.@Nullable Image base) {
-        return cluster == null ? new Search.Threads(width, tested, base) : new ClusterEngine(cluster, width, cache, mirror);
+        return cluster == null
+                ? new Search.Threads(width, tested, base)
+                : new ClusterEngine(cluster, width, cache, mirror);
     }
 
     /** Whether the same options give the same search again. */

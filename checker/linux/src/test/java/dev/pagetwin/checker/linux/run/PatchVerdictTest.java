@@ -1,11 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
@@ -16,6 +13,7 @@ import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmHost;
 import dev.pagetwin.checker.linux.patch.Overlay;
@@ -29,7 +27,6 @@ import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Violation;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -128,14 +125,15 @@ class PatchVerdictTest {
 
     private static Finding crash() {
         return new Finding(
-                Program.parse("setup\nmmap"),
-                new Failure(Failure.Kind.WARNING, "example", 1, "made up", "", null, 0));
+                Program.parse("setup\nmmap"), new Failure(Failure.Kind.WARNING, "example", 1, "made up", "", null, 0));
     }
 
     private TestResult found(boolean confirmed, boolean known) {
-        Judgement unknown = confirmed ? new Judgement.New(crash()) : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
- Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
- return failures().found(new Bug(crash().signature(), judgement, 1));
+        Judgement unknown = confirmed
+                ? new Judgement.New(crash())
+                : new Judgement.Unconfirmed(crash(), Judgement.Reason.DOES_NOT_REPEAT);
+        Judgement judgement = known ? new Judgement.Known(crash(), Judgement.Rule.SAME_ON_BASE) : unknown;
+        return failures().found(new Bug(crash().signature(), judgement, 1));
     }
 
     private KernelFailures failures() {
