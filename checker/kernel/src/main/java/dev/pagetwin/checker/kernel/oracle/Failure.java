@@ -124,6 +124,11 @@ public record Failure(
         return kind.source == Source.CRASH || !detail.isEmpty();
     }
 
+    /** This failure of a repetition, as one of the first run. */
+    Failure afterTheCalls() {
+        return new Failure(kind, subject, 0, message, detail, null, amount);
+    }
+
     Failure followedBy(Failure crash) {
         return withDetail(crash.text() + "\n" + crash.detail);
     }

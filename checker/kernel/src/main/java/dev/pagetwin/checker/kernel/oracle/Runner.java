@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.oracle;
 
+import java.util.ArrayList;
+import java.util.Collections;
+
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -82,8 +85,13 @@ public final class Runner implements AutoCloseable {
      * The gauges of a kernel that has finished its deferred work, or their growth.
      *
      * @param crash what it reported in that work, or null. Then there are no gauges.
+     * @param ran if a program crashed the kernel, those since the initial state up to that one; else empty
      */
-    public record Reading(Usage usage, @Nullable Failure crash) {}
+    public record Reading(Usage usage, @Nullable Failure crash, List<Program> ran) {
+        Reading(Usage usage, @Nullable Failure crash) {
+            this(usage, crash, List.of());
+        }
+    }
 
     /** Boots when it is first used. */
     public Runner(Vm.Image image) {
@@ -213,7 +221,7 @@ public final class Runner implements AutoCloseable {
         Reading growth = growth(all, runs, any -> true);
         Failure crash = growth.crash();
         if (crash != null) {
-            return outcome.failing(crash);
+            return outcome.failing(crash.afterTheCalls());
         }
         List<Failure> leaks = leaks(growth.usage().gauges(), program);
         return leaks.isEmpty() ? outcome : outcome.failing(leaks);
@@ -247,8 +255,8 @@ public final class Runner implements AutoCloseable {
                 again(programs);
             }
             Usage before = reading.usage();
-            Outcome crashed = firstCrash(programs);
-            reading = crashed == null ? settled(last) : new Reading(Usage.NONE, crashed.failure());
+            Reading crashed = repeat(programs, run - 1);
+            reading = crashed == null ? settled(last) : crashed;
             if (reading.crash() != null) {
                 return reading;
             }
@@ -262,8 +270,21 @@ public final class Runner implements AutoCloseable {
     /** Runs programs from the initial state. Null unless they crash. */
     private @Nullable Reading start(List<Program> programs) {
         reset(programs.get(0).setup());
-        Outcome crashed = firstCrash(programs);
-        return crashed == null ? null : new Reading(Usage.NONE, crashed.failure());
+        return repeat(programs, 0);
+    }
+
+    /** Runs programs that have run so many times before. Null unless they crash. */
+    private @Nullable Reading repeat(List<Program> programs, int times) {
+        List<Program> ran = new ArrayList<>();
+        Collections.nCopies(times, programs).forEach(ran::addAll);
+        for (Program program : programs) {
+            ran.add(program);
+            Outcome outcome = next(program, false);
+            if (outcome.crashed()) {
+                return new Reading(Usage.NONE, outcome.failure(), ran);
+            }
+        }
+        return null;
     }
 
     /** Whether this is needed depends on earlier work, so it must not count towards a budget. */

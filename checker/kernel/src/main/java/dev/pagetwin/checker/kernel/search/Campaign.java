@@ -9,7 +9,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * What all boots of a search share.
  *
- * @param baseline the signatures of known bugs. With a base kernel they excuse nothing.
+ * @param baseline the signatures of known bugs. With a base kernel they excuse no failure that repeats.
  * @param base the kernel without the patch under test, or null: a failure that it has too is known
  * @param guided false only to measure what the corpus is worth
  */

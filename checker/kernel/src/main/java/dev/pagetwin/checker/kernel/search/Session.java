@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.triage.Finding;
+import java.util.function.Supplier;
+
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -145,6 +148,14 @@ public final class Session implements Programs.Tester {
         if (gauges.isEmpty() && growth.crash() == null || monitor.requested()) {
             return false;
         }
+        Failure crash = growth.crash();
+        List<Program> ran = growth.ran();
+        if (crash != null && !ran.isEmpty()) {
+            // These programs had passed, but races go differently in another state.
+            Finding finding = new Finding(ran.subList(0, ran.size() - 1), ran.get(ran.size() - 1), crash);
+            triage(finding.program(), () -> bugs.add(finding));
+            return true;
+        }
         int last = programs.size() - 1;
         if (last > 0) {
             List<Program> first = suspects(programs, gauges.keySet());
@@ -175,10 +186,14 @@ public final class Session implements Programs.Tester {
         return likely.isEmpty() || likely.size() == programs.size() ? programs.subList(0, programs.size() / 2) : likely;
     }
 
-    /** Work on new bugs that keep coming counts against the budget, so that a run on a broken kernel ends soon. */
     private void triage(List<Program> earlier, Outcome outcome) {
+        triage(outcome.program(), () -> bugs.add(earlier, outcome));
+    }
+
+    /** Work on new bugs that keep coming counts against the budget, so that a run on a broken kernel ends soon. */
+    private void triage(Program program, Supplier<@Nullable Bug> adding) {
         long before = runner.cost();
-        Bug bug = bugs.add(earlier, outcome);
+        Bug bug = adding.get();
         if (bug == null) {
             return;
         }
@@ -186,7 +201,7 @@ public final class Session implements Programs.Tester {
         statistics.add(Statistics.TRIAGE, runner.cost() - before);
         long unknown = bugs.all().stream().filter(other -> !other.known()).count();
         if (!bug.known() && (bug.count() > 1 || unknown > FREE_BUGS)) {
-            spend(runner.cost() - before + 10L * outcome.program().calls().size());
+            spend(runner.cost() - before + 10L * program.calls().size());
         }
     }
 

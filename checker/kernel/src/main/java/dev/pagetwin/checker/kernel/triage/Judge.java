@@ -39,7 +39,7 @@ public final class Judge {
     /**
      * @param kernel the features of the kernel under test
      * @param base the kernel without the patch, or null
-     * @param baseline known bugs. With a base they excuse nothing, and only tell when to ask it harder.
+     * @param baseline known bugs. With a base they excuse no failure that repeats, and only tell when to ask it harder.
      */
     public Judge(Runner tested, Capabilities kernel, @Nullable Runner base, List<Signature> baseline, Stop stop) {
         this.tested = tested;
@@ -72,8 +72,8 @@ public final class Judge {
         Finding alone = raw.alone().repeatedOn(tested);
         Finding found = alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
         if (found == null) {
-            return base == null && listed(raw)
-                    ? new Known(raw, Rule.BASELINE)
+            return listed(raw) || base != null && seen(raw)
+                    ? new Known(raw, base == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE)
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
         Runner unpatched = base;
@@ -124,7 +124,7 @@ public final class Judge {
                     ? new Unconfirmed(finding, Reason.MORE_ERROR_PATHS)
                     : known(finding, Rule.OTHER_TIMING);
         }
-        boolean seen = ofBase.stream().anyMatch(known -> known.covers(finding.signature()));
+        boolean seen = seen(finding);
         if ((seen || listed(finding)) && otherSettings(finding).anyMatch(other -> failsAlike(unpatched, other))) {
             return known(finding, Rule.OTHER_SETTINGS);
         }
@@ -171,6 +171,10 @@ public final class Judge {
                 .map(other -> new Program(other, finding.program().calls()))
                 .filter(program -> kernel.lacks(program) == null)
                 .map(finding::with);
+    }
+
+    private boolean seen(Finding finding) {
+        return ofBase.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
     private boolean listed(Finding finding) {

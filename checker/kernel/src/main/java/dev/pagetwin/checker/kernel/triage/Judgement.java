@@ -26,7 +26,9 @@ public sealed interface Judgement {
         /** Any patch moves the window of a race, and may add or remove allocations. */
         OTHER_TIMING("the base fails in the same way with another delay or fail-nth"),
         /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
-        OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings");
+        OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings"),
+        /** A race may fail only while a leak check repeats it. No counterexample leads to that state. */
+        KNOWN_AND_UNREPEATABLE("it does not repeat, and the base is known to have such a failure");
 
         private final String text;
 
