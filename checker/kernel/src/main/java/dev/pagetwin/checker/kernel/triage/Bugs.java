@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import java.util.function.Supplier;
+
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
@@ -28,6 +30,11 @@ public final class Bugs {
         /** Saves a failure before it is shrunk, and returns the action that discards it if it is nothing new. */
         default Runnable save(Finding finding) {
             return () -> {};
+        }
+
+        /** Runs the long work on a failure that may be new. */
+        default Judgement during(Supplier<Judgement> work) {
+            return work.get();
         }
 
         /** A failure has been judged, and is the first of its bug. */
@@ -91,7 +98,7 @@ public final class Bugs {
             return null;
         }
         Runnable discard = listener.save(raw);
-        Judgement judgement = judge.judge(raw, listener.shrinks());
+        Judgement judgement = listener.during(() -> judge.judge(raw, listener.shrinks()));
         Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));
         if (bug.known() || bug.count() > 1) {
             discard.run();

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Judgement;
+import java.util.function.Supplier;
+
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -24,6 +27,9 @@ final class KernelMonitor implements Search.Monitor {
     /** Shrunk failures. A shorter program for the same bug may yet replace each. */
     private final Set<Path> interim = new HashSet<>();
 
+    /** With --fail-fast, the other sessions wait while one shrinks: their work would most likely be thrown away. */
+    private final Object turn = new Object();
+
     private volatile boolean failed;
     private long calls;
     private long spent;
@@ -40,7 +46,7 @@ final class KernelMonitor implements Search.Monitor {
         calls = total;
         spent = result.statistics().get(Statistics.SPENT);
         result.bugs().forEach(this::found);
-        advance(0);
+        report(0);
     }
 
     /** Deletes the saved failures, once the final ones are written. */
@@ -105,7 +111,25 @@ final class KernelMonitor implements Search.Monitor {
     }
 
     @Override
-    public synchronized void advance(long more) {
+    public Judgement during(Supplier<Judgement> work) {
+        if (!failures.target().failFast()) {
+            return work.get();
+        }
+        synchronized (turn) {
+            Judgement judgement = work.get();
+            failed |= judgement instanceof Judgement.New;
+            return judgement;
+        }
+    }
+
+    @Override
+    public void advance(long more) {
+        synchronized (turn) {
+            report(more);
+        }
+    }
+
+    private synchronized void report(long more) {
         spent += more;
         Duration time = context.budget().time();
         context.progress()
