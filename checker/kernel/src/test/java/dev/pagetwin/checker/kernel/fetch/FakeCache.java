@@ -21,13 +21,8 @@ public final class FakeCache {
         Output.write(cache.directoryOf("6.12").resolve("release"), "6.12.0");
         Output.write(cache.directoryOf("6.12").resolve("Image"), "not a kernel");
         Checksums.record(cache.directoryOf("6.12"));
-        for (String program : List.of("plugin", "executor")) {
-            Output.write(new GuestFiles(cache).path(program), "");
-            Checksums.record(new GuestFiles(cache).path(program));
-        }
-        BundledPrograms.script(
-                Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM),
-                "case $* in --version | -d* | *" + Qemu.TRIAL_IMAGE + "*) echo version 10.0 plugin; exit; esac",
+        withQemu(
+                root,
                 "echo $$ >>\"${0%/*}/../pids\"",
                 "echo \"$@\" >>\"${0%/*}/../arguments\"",
                 "if rm \"${0%/*}/../" + KILL_NEXT + "\" 2>/dev/null; then kill -9 $$; fi",
@@ -35,5 +30,20 @@ public final class FakeCache {
                         + " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -cp "
                         + BundledPrograms.quoted(System.getProperty("java.class.path")) + " " + FakeQemu.class.getName()
                         + " \"$@\"");
+    }
+
+    /** Fills a cache with all but a kernel, and returns its QEMU, which runs these lines of shell to boot a guest. */
+    public static Path withQemu(Path root, String... boot) throws IOException {
+        KernelCache cache = KernelCache.at(root);
+        for (String program : List.of("plugin", "executor")) {
+            Output.write(new GuestFiles(cache).path(program), "");
+            Checksums.record(new GuestFiles(cache).path(program));
+        }
+        Path qemu = Files.createDirectories(cache.qemuDirectory()).resolve(Qemu.PROGRAM);
+        BundledPrograms.script(
+                qemu,
+                "case $* in --version | -d* | *" + Qemu.TRIAL_IMAGE + "*) echo version 10.0 plugin; exit; esac",
+                String.join("\n", boot));
+        return qemu;
     }
 }

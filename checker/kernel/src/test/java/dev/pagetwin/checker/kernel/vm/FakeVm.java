@@ -4,6 +4,7 @@ import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
@@ -76,6 +77,11 @@ public final class FakeVm implements Vm {
 
     FakeVm(FakeKernel kernel) {
         this.kernel = kernel;
+    }
+
+    /** Where the kernel code of a type of call starts. No call runs code below that of the first type. */
+    public static int firstInstruction(CallType type) {
+        return (1 + type.ordinal()) * BLOCK_INSTRUCTIONS;
     }
 
     /** Runs a program from its start, and pauses before call {@code pause} unless that is {@link Protocol#NO_CALL}. */
@@ -172,7 +178,7 @@ public final class FakeVm implements Vm {
             answer.send(
                     Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
         }
-        long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | call.type().ordinal() * BLOCK_INSTRUCTIONS;
+        long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | firstInstruction(call.type());
         answer.send(Protocol.Message.COVERAGE, index, block);
         answer.send(Protocol.Message.WORK, index, FakeKernel.CALL_DURATION);
         long start = (long) index * FakeKernel.CALL_DURATION;

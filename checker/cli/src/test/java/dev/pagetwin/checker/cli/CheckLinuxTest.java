@@ -1,0 +1,116 @@
+package dev.pagetwin.checker.cli;
+
+import static dev.pagetwin.checker.cli.FakeLinux.patch;
+import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code check --linux} from the patch to the exit code, on a tree that has a bug of its own. */
+class CheckLinuxTest {
+    private static final String HARMLESS = "count(mm);";
+
+    private static FakeLinux linux;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void createTree(@TempDir Path root) throws IOException {
+        linux = new FakeLinux(root, "warning old_bug on mlock, mremap");
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        linux.close();
+    }
+
+    /** It shows no bug, so the search has to find each. */
+    @BeforeEach
+    void writeRegressionTest() {
+        Finding fixed = new Finding(
+                Program.parse("setup; mmap; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
+        Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
+    }
+
+    private Ran check(String... patches) {
+        Output.write(directory.resolve("series.mbox"), String.join("", patches));
+        return linux.run(
+                directory,
+                "check",
+                "--patch=series.mbox",
+                "--counterexamples=old",
+                "--out=new",
+                "--steps=3000",
+                "--seed=1",
+                "--threads=1");
+    }
+
+    private List<Path> written() {
+        return Directories.files(directory.resolve("new")).stream()
+                .filter(file -> file.toString().endsWith(".cex"))
+                .toList();
+    }
+
+    @Test
+    void harmlessPatchPassesAndTheBugOfTheBaseIsKnown() {
+        Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words())
+                .contains("known WARNING in old_bug (same_on_base)")
+                .endsWith("PASS: no new failure; 1 of 1 changed line ran");
+    }
+
+    @Test
+    void bugOfOnePatchIsBlamedShrunkAndReplayed() throws IOException {
+        String first = patch("mm: count mappings", "mmap", HARMLESS);
+        Ran ran = check(
+                first,
+                patch("mm: uncharge less", "munmap", seed("leak 4 committed memory on fork, munmap")),
+                patch("mm: count forks", "fork", HARMLESS));
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).contains("leaked committed memory", "First failing patch: 2/3 mm: uncharge less");
+        assertThat(written()).hasSize(1);
+        Path cex = written().get(0);
+        Program shrunk = KernelCex.parse("", Files.readString(cex)).finding().program();
+        assertThat(shrunk.calls()).extracting(Call::type).containsExactly(CallType.FORK, CallType.MUNMAP);
+
+        Ran again = linux.run(directory, "replay", "--patch=series.mbox", cex);
+        assertThat(again.code()).as("%s", again).isEqualTo(ExitCode.FAIL);
+        assertThat(again.words()).contains("leaked committed memory");
+
+        Output.write(directory.resolve("first.patch"), first);
+        Ran without = linux.run(directory, "replay", "--patch=first.patch", "--fail-under=0", cex);
+        assertThat(without.code()).as("%s", without).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void patchThatNeverRanIsInconclusive() {
+        Ran ran = check(patch("mm: count nothing", "unused", HARMLESS));
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.words())
+                .contains("never ran: mm/unused.c:5")
+                .endsWith("INCONCLUSIVE: the changed function do_unused() never ran");
+    }
+}

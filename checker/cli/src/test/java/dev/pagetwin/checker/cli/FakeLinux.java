@@ -1,0 +1,125 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.kernel.vm.FakeVmServer;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.CallType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A tiny tree, with fakes of the programs that build and boot it: the script {@code fake-tool}, and a {@link
+ * FakeVmServer}. Everything in pagetwin is real. It runs as a process of its own, since it looks for tools on PATH.
+ */
+final class FakeLinux implements AutoCloseable {
+    private static final List<String> HOST_TOOLS = List.of("make", "gcc", "flex", "bison", "bc", "perl");
+    private static final List<String> CROSS_TOOLS =
+            List.of("gcc", "ar", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
+
+    private static final String SOURCE = """
+            /* instruction %d */
+            int do_%s(struct mm_struct *mm)
+            {
+            \tlock(mm);
+            \tunlock(mm);
+            \treturn 0;
+            }
+            """;
+
+    private static final String MAIL = """
+            From 0000000000000000000000000000000000000000 Mon Sep 17 00:00:00 2001
+            Subject: [PATCH] %1$s
+
+            ---
+            diff --git a/mm/%2$s.c b/mm/%2$s.c
+            --- a/mm/%2$s.c
+            +++ b/mm/%2$s.c
+            @@ -4,2 +4,3 @@
+             \tlock(mm);
+            +\t%3$s
+             \tunlock(mm);
+
+            """;
+
+    private final Path root;
+    private final FakeVmServer server;
+
+    /**
+     * The tree has {@code mm/mmap.c}, {@code munmap.c} and {@code fork.c}, which run in the calls of those names, and
+     * {@code mm/unused.c}, which never runs.
+     *
+     * @param bug what is seeded in the tree itself
+     */
+    FakeLinux(Path root, String bug) throws IOException {
+        this.root = root;
+        Output.write(root.resolve("linux/Makefile"), "VERSION = 6\nPATCHLEVEL = 99\n");
+        Output.write(root.resolve("linux/mm/Makefile"), "");
+        Output.write(root.resolve("linux/mm/bug.c"), seed(bug) + "\n");
+        Output.write(root.resolve("linux/mm/unused.c"), SOURCE.formatted(1, "unused"));
+        for (CallType call : List.of(CallType.MMAP, CallType.MUNMAP, CallType.FORK)) {
+            Output.write(
+                    root.resolve("linux/mm/" + call.text() + ".c"),
+                    SOURCE.formatted(FakeVm.firstInstruction(call), call.text()));
+        }
+        installTools(Files.createDirectory(root.resolve("bin")));
+        server = new FakeVmServer(root.resolve("cache"));
+    }
+
+    private static void installTools(Path bin) throws IOException {
+        Path tool = bin.resolve("fake-tool");
+        try (InputStream script = FakeLinux.class.getResourceAsStream("fake-tool")) {
+            Files.copy(script, tool);
+        }
+        Files.setPosixFilePermissions(tool, PosixFilePermissions.fromString("rwxr-xr-x"));
+        for (String name : Stream.concat(
+                        HOST_TOOLS.stream(), CROSS_TOOLS.stream().map("aarch64-linux-gnu-"::concat))
+                .toList()) {
+            Files.createSymbolicLink(bin.resolve(name), tool);
+        }
+    }
+
+    /** The statement that gives a kernel a {@link dev.pagetwin.checker.kernel.vm.SeededBug}. */
+    static String seed(String bug) {
+        return "seed(\"" + bug + "\");";
+    }
+
+    /** A mail with a patch that adds a statement to the function in {@code mm/FILE.c}. */
+    static String patch(String subject, String file, String statement) {
+        return MAIL.formatted(subject, file, statement);
+    }
+
+    /** Runs a command on the tree, in a directory. */
+    Ran run(Path directory, String command, Object... arguments) {
+        List<String> line = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                command,
+                "--linux=" + root.resolve("linux"),
+                "--cache=" + root.resolve("cache"),
+                "--no-sandbox",
+                "--progress=none"));
+        Stream.of(arguments).map(String::valueOf).forEach(line::add);
+        Subprocess.Result result = new Subprocess(line)
+                .with("PATH", root.resolve("bin") + ":" + System.getenv("PATH"))
+                .in(directory)
+                .run(root, Duration.ofMinutes(10));
+        return new Ran(result.code(), result.out(), result.err());
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+    }
+}
