@@ -120,6 +120,7 @@ public class ProofTest {
                         "checker/wasm",
                         "checker/kernel",
                         "checker/report",
+                        "checker/run",
                         "checker/linux",
                         "checker/dev",
                         "checker/cli")
