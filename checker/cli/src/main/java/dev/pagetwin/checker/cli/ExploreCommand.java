@@ -3,7 +3,6 @@ package dev.pagetwin.checker.cli;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.Reports;

@@ -14,7 +14,6 @@ import dev.pagetwin.checker.kernel.translate.Untranslatable;
 import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.linux.run.KernelCexJson;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.report.CexJson;
 import dev.pagetwin.checker.report.CexText;
 import dev.pagetwin.checker.report.Json;

@@ -10,7 +10,6 @@ import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.DesignOptions;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.DesignTarget;
 import dev.pagetwin.checker.run.Explorer;

@@ -276,7 +276,7 @@ class SourceTest {
                 "tiny-unuse",
                 "--out",
                 temp);
-        assertThat(ran.err()).doesNotContain("pagetwin: ");
+        assertThat(ran.err()).containsOnlyOnce("pagetwin: ").contains("applied with fuzz: tagstore.c:");
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
         assertThat(ran.out()).contains("Without the patch these steps pass.");
         assertThat(Files.readString(temp.resolve("tagstore.c"))).contains("set_page_mte_tagged");

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.source;
 
+import dev.pagetwin.checker.csource.SourceFile;
+import dev.pagetwin.checker.csource.SourceFunction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,9 +22,9 @@ import java.util.stream.Stream;
  * line of an empty or inlined wrapper for the line probes to see.
  */
 final class FunctionCoverage {
-    private record Probe(int id, Path file, CFunction function, boolean changed) {
+    private record Probe(int id, Path file, SourceFunction function, boolean changed) {
         String label() {
-            return function.name() + " (" + file.getFileName() + ":" + function.line() + ")";
+            return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
     }
 
@@ -38,16 +40,21 @@ final class FunctionCoverage {
     /** Registers a file that is compiled. Of a header, only the functions that the patch changes count. */
     void add(Path file) throws IOException {
         List<Probe> added = new ArrayList<>();
-        List<CFunction> changed = changes.stream()
+        List<Integer> changed = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.functions().stream())
+                .map(SourceFunction::first)
                 .toList();
-        for (CFunction function : CFunction.in(Files.readString(file))) {
-            if (changed.contains(function) || !file.toString().endsWith(".h")) {
-                added.add(new Probe(size() + added.size(), file, function, changed.contains(function)));
+        for (SourceFunction function : functions(file, Files.readString(file))) {
+            if (changed.contains(function.first()) || !file.toString().endsWith(".h")) {
+                added.add(new Probe(size() + added.size(), file, function, changed.contains(function.first())));
             }
         }
         probes.putIfAbsent(file, added);
+    }
+
+    private static List<SourceFunction> functions(Path file, String text) {
+        return SourceFile.of(file.toString(), text).functions();
     }
 
     /** The number of probes. */
@@ -58,11 +65,12 @@ final class FunctionCoverage {
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
     String instrument(Path file, String text) {
         StringBuilder out = new StringBuilder(text);
-        for (CFunction function : CFunction.in(text)) {
+        for (SourceFunction function : functions(file, text)) {
             for (Probe probe : probes.getOrDefault(file, List.of())) {
-                if (probe.function().line() == function.line()
+                if (probe.function().signature().last() == function.signature().last()
                         && probe.function().name().equals(function.name())) {
-                    out.insert(function.body() + out.length() - text.length(), "pt_enter(" + probe.id() + ");");
+                    int afterBrace = function.body().get(0).end();
+                    out.insert(afterBrace + out.length() - text.length(), "pt_enter(" + probe.id() + ");");
                 }
             }
         }

@@ -1,89 +1,42 @@
 package dev.pagetwin.checker.source;
 
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.wasm.SourceException;
+import dev.pagetwin.checker.csource.SourceFile;
+import dev.pagetwin.checker.csource.SourceFunction;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Map;
 
-/** A patch, applied to copies of the files that it touches. */
-public final class Patch {
-    private static final Pattern TOUCHED = Pattern.compile("\\+\\+\\+ [^/\\s]+/(\\S+).*");
-    private static final Duration LIMIT = Duration.ofMinutes(1);
-
+/** Copies of the files that a patch changes or adds. */
+final class Patch {
     private final Path tree;
     private final Path copies;
-    private final List<String> names = new ArrayList<>();
+    private final List<String> names;
 
     /**
-     * Applies the patch.
+     * Writes the copies.
      *
-     * @param file output of {@code git diff} or {@code git format-patch}, for {@code patch -p1}
+     * @param texts the patched files by their names in the tree, one character for each byte
      * @param tree the kernel tree, which is not modified
-     * @param copies the directory for patched copies
      */
-    public Patch(Path file, Path tree, Path copies) throws IOException, SourceException {
+    Patch(Map<String, String> texts, Path tree, Path copies) throws IOException {
         this.tree = tree.toAbsolutePath().normalize();
         this.copies = copies;
-        if (!Files.isRegularFile(file)) {
-            throw new SourceException(file + ": found no such file, expected a patch");
-        }
-        for (String line : Files.readString(file).lines().toList()) {
-            Matcher matcher = TOUCHED.matcher(line);
-            if (matcher.matches()) {
-                names.add(String.valueOf(matcher.group(1)));
-            }
-        }
-        if (names.isEmpty()) {
-            throw new SourceException(file + ": found no line such as +++ b/mm/swapfile.c, expected a patch");
-        }
-        for (String name : names) {
-            Path copy = copies.resolve(name).normalize();
-            if (!copy.startsWith(copies)) {
-                throw new SourceException(file + ": found a file outside of the tree, " + name);
-            }
+        this.names = List.copyOf(texts.keySet());
+        for (Map.Entry<String, String> text : texts.entrySet()) {
+            Path copy = copies.resolve(text.getKey());
             Files.createDirectories(copy.resolveSibling("."));
-            if (Files.exists(this.tree.resolve(name))) {
-                Files.copy(this.tree.resolve(name), copy);
-            }
+            Files.writeString(copy, text.getValue(), StandardCharsets.ISO_8859_1);
         }
-        if (Subprocess.onPath("patch") == null) {
-            throw new SourceException("patch(1) is not installed: apt-get install patch");
-        }
-        Subprocess.Result said = new Subprocess(List.of(
-                        "patch",
-                        "-p1",
-                        "-s",
-                        "-f",
-                        "--no-backup-if-mismatch",
-                        "-i",
-                        file.toAbsolutePath().toString()))
-                .in(copies)
-                .run(copies, LIMIT);
-        if (!said.succeeded()) {
-            throw new SourceException(file + ": does not apply to " + tree + ": "
-                    + said.out()
-                            .lines()
-                            .filter(line -> line.contains("FAILED"))
-                            .findFirst()
-                            .orElse(said.errorLine()));
-        }
-    }
-
-    /** The files that the patch changes or adds, relative to the tree's root. */
-    public List<String> names() {
-        return List.copyOf(names);
     }
 
     /**
      * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions.
      */
-    record Change(String name, Path copy, List<CFunction> functions) {}
+    record Change(String name, Path copy, List<SourceFunction> functions) {}
 
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
@@ -91,24 +44,24 @@ public final class Patch {
         for (String name :
                 names.stream().filter(one -> one.matches(".*\\.[chS]")).toList()) {
             Path copy = copies.resolve(name).normalize();
-            String before = textOf(tree.resolve(name));
-            String after = textOf(copy);
-            if (!CFunction.tokenize(before).equals(CFunction.tokenize(after))) {
+            SourceFile before = parse(tree.resolve(name));
+            SourceFile after = parse(copy);
+            if (!before.words().equals(after.words())) {
                 List<List<String>> old =
-                        CFunction.in(before).stream().map(CFunction::tokens).toList();
+                        before.functions().stream().map(before::withMacros).toList();
                 changes.add(new Change(
                         name,
                         copy,
-                        CFunction.in(after).stream()
-                                .filter(one -> !old.contains(one.tokens()))
+                        after.functions().stream()
+                                .filter(one -> !old.contains(after.withMacros(one)))
                                 .toList()));
             }
         }
         return changes;
     }
 
-    private static String textOf(Path file) throws IOException {
-        return Files.exists(file) ? Files.readString(file) : "";
+    private static SourceFile parse(Path file) throws IOException {
+        return SourceFile.of(file.toString(), Files.exists(file) ? Files.readString(file) : "");
     }
 
     /** The patched copy of a file, or the file itself if unchanged. */

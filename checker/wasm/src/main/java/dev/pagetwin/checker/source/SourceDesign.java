@@ -25,6 +25,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -60,12 +61,12 @@ public final class SourceDesign implements Design {
      * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the tree; may be added
      *     by the patch
      * @param linux the kernel tree for headers, or null for the tree containing the first file
-     * @param patch a patch to apply to copies first, or null
+     * @param patch given the tree, returns the text (ISO 8859-1) of each patched file by its name there; or null
      */
     public record Request(
             List<Path> files,
             @Nullable Path linux,
-            @Nullable Path patch) {}
+            @Nullable Function<Path, Map<String, String>> patch) {}
 
     /**
      * Compiles the files.
@@ -80,12 +81,13 @@ public final class SourceDesign implements Design {
             List<Path> files =
                     wanted.files().stream().map(file -> found(file, linux)).toList();
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
-            if (wanted.patch() == null) {
+            Function<Path, Map<String, String>> apply = wanted.patch();
+            if (apply == null) {
                 return of(files, tree == null ? List.of() : List.of(tree), directory, null, List.of());
             }
             Path root = tree == null ? Path.of("") : tree;
             Path copies = directory.resolve("patched");
-            Patch patch = new Patch(wanted.patch(), root, copies);
+            Patch patch = new Patch(apply.apply(root), root, copies);
             List<Path> old = files.stream().filter(Files::exists).toList();
             SourceDesign before =
                     old.isEmpty() ? null : of(old, List.of(root), directory.resolve("before"), null, List.of());

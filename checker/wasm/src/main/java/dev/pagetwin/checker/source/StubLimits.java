@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.source;
 
+import dev.pagetwin.checker.csource.Token;
 import dev.pagetwin.checker.wasm.SourceException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,8 @@ final class StubLimits {
      * @param stubs the text of the stub header
      */
     static SourceException classify(SourceException failure, String file, String text, String stubs) {
-        Set<String> known = Set.copyOf(CFunction.tokenize(stubs));
+        Set<String> known =
+                Set.copyOf(Token.scan(stubs, false).stream().map(Token::text).toList());
         for (String diagnostic : failure.lines()) {
             Matcher error = ERROR.matcher(diagnostic);
             if (error.matches()) {

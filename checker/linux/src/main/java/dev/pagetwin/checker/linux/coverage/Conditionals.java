@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.csource.SourceFile;
+import dev.pagetwin.checker.csource.Unit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;

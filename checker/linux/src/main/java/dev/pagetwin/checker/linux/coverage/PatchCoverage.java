@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.csource.SourceFile;
+import dev.pagetwin.checker.csource.SourceFunction;
+import dev.pagetwin.checker.csource.Token;
+import dev.pagetwin.checker.csource.Unit;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;

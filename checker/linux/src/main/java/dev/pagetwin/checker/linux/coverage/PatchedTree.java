@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.pagetwin.checker.csource.SourceFile;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.patch.Series;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.coverage;
+package dev.pagetwin.checker.csource;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -8,13 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A parsed C or assembly file. */
-record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
+public record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
     private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
 
-    static SourceFile of(String path, String text) {
+    public static SourceFile of(String path, String text) {
         boolean assembly = path.endsWith(".S") || ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
         List<Token> tokens = Token.scan(text, assembly);
         List<Unit> units = UnitParser.parse(tokens, assembly);
@@ -47,17 +48,34 @@ record SourceFile(String path, List<Token> tokens, List<Unit> units, List<Source
         return signature.is(Unit.Kind.SIGNATURE) ? signature.name() : argument;
     }
 
-    Optional<SourceFunction> functionAt(int line) {
+    /** A function's words, and those of this file's macros that it uses. Comments and layout do not change them. */
+    public List<String> withMacros(SourceFunction function) {
+        Map<String, List<Unit>> unused = units.stream()
+                .filter(unit ->
+                        unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#"))
+                .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
+        List<String> words = new ArrayList<>();
+        function.units().forEach(unit -> words.addAll(unit.words()));
+        for (int i = 0; i < words.size(); i++) {
+            List<Unit> definitions = unused.remove(words.get(i));
+            if (definitions != null) {
+                definitions.forEach(unit -> words.addAll(unit.words()));
+            }
+        }
+        return words;
+    }
+
+    public Optional<SourceFunction> functionAt(int line) {
         return functions.stream()
                 .filter(function -> function.first() <= line && line <= function.last())
                 .findFirst();
     }
 
-    static boolean isSource(String path) {
+    public static boolean isSource(String path) {
         return path.matches(".*\\.[chS]") && !path.contains(".lds.");
     }
 
-    List<String> words(int first, int last) {
+    public List<String> words(int first, int last) {
         return tokens.stream()
                 .dropWhile(token -> token.line() < first)
                 .takeWhile(token -> token.line() <= last)
@@ -65,21 +83,21 @@ record SourceFile(String path, List<Token> tokens, List<Unit> units, List<Source
                 .toList();
     }
 
-    List<String> words() {
+    public List<String> words() {
         return words(1, Integer.MAX_VALUE);
     }
 
     /** The indexes of the units on these lines. */
-    IntStream on(int first, int last) {
+    public IntStream on(int first, int last) {
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
-    boolean structural(int first, int last) {
+    public boolean structural(int first, int last) {
         return on(first, last).allMatch(i -> units.get(i).structural());
     }
 
     /** The function around a unit, from its signature to its closing brace; empty outside functions. */
-    List<Unit> function(int index) {
+    public List<Unit> function(int index) {
         int start = index;
         while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
             start--;
@@ -93,7 +111,7 @@ record SourceFile(String path, List<Token> tokens, List<Unit> units, List<Source
     }
 
     /** The bodies of the static functions that the other version of the file does not mention, by name. */
-    Map<String, List<String>> functionsMissingFrom(SourceFile other) {
+    public Map<String, List<String>> functionsMissingFrom(SourceFile other) {
         Set<String> known = new HashSet<>(other.words());
         Map<String, List<String>> bodies = new HashMap<>();
         for (int i = 0; i < units.size(); i++) {

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.coverage;
+package dev.pagetwin.checker.csource;
 
 import java.util.List;
 import java.util.Set;
@@ -10,12 +10,13 @@ import java.util.stream.IntStream;
  * A statement, declaration or directive, with all its lines.
  *
  * @param name what it defines; empty if nothing
+ * @param end the offset after its last character
  * @param depth the number of blocks around it, counting those without braces; a brace is inside its block
  */
-record Unit(Kind kind, String name, int first, int last, int depth, List<String> words) {
+public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
     private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
 
-    enum Kind {
+    public enum Kind {
         SIGNATURE,
         STATEMENT,
         /** The head of a branch or loop. */
@@ -37,24 +38,25 @@ record Unit(Kind kind, String name, int first, int last, int depth, List<String>
                 name,
                 tokens.get(0).line(),
                 tokens.get(tokens.size() - 1).line(),
+                tokens.get(tokens.size() - 1).end(),
                 depth,
                 tokens.stream().map(Token::text).toList());
     }
 
-    boolean overlaps(int from, int to) {
+    public boolean overlaps(int from, int to) {
         return from <= to && first <= to && from <= last;
     }
 
-    boolean jumps() {
+    public boolean jumps() {
         return words.get(0).matches("return|goto|break|continue");
     }
 
-    Set<String> names() {
+    public Set<String> names() {
         return names(words);
     }
 
     /** The names among some words. Of {@code a->b} that is only {@code .b}, which differs from a variable's name. */
-    static Set<String> names(List<String> words) {
+    public static Set<String> names(List<String> words) {
         return IntStream.range(0, words.size())
                 .filter(i -> Token.isName(words.get(i)))
                 .filter(i -> i + 1 == words.size() || !words.get(i + 1).matches("\\.|->"))
@@ -63,12 +65,12 @@ record Unit(Kind kind, String name, int first, int last, int depth, List<String>
     }
 
     /** A placeholder for a deleted statement, such as {@code (void)0;}. */
-    boolean doesNothing() {
+    public boolean doesNothing() {
         return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
     }
 
     /** Whether it only gives structure to the code around it: a brace, a label, or a variable without a value. */
-    boolean structural() {
+    public boolean structural() {
         return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
                 || is(Kind.CONTROL) && words.size() == 1
                 || is(Kind.STATEMENT)
@@ -76,7 +78,7 @@ record Unit(Kind kind, String name, int first, int last, int depth, List<String>
                         && VARIABLE.matcher(String.join(" ", words)).matches();
     }
 
-    boolean is(Kind... kinds) {
+    public boolean is(Kind... kinds) {
         return List.of(kinds).contains(kind);
     }
 }

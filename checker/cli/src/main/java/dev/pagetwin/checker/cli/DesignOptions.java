@@ -1,20 +1,29 @@
-package dev.pagetwin.checker.options;
+package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.patch.SeriesReader;
+import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.run.Remote;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.source.SourceDesign;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.wasm.SourceException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options that select an in-process design: built in, a Java class or compiled C. */
 public final class DesignOptions {
@@ -53,8 +62,11 @@ public final class DesignOptions {
             names = "--patch",
             paramLabel = "SERIES",
             description = "Apply patches to a copy of --linux: a diff, an mbox, a directory, a git range, or - for "
-                    + "standard input. Default: the tree's uncommitted changes. With --source: a diff.")
+                    + "standard input. Default: the tree's uncommitted changes. With --source there is no default.")
     private @Nullable Path patch;
+
+    @Spec(Spec.Target.MIXEE)
+    private @Nullable CommandSpec command;
 
     private @Nullable Design compiled;
 
@@ -134,14 +146,32 @@ public final class DesignOptions {
                     "--linux: found no --source, expected one; only check, replay and shrink take a whole tree");
         }
         try {
-            Design made =
-                    compiled != null ? compiled : SourceDesign.of(new SourceDesign.Request(sources, linux, patch));
+            Path series = patch;
+            Design made = compiled != null
+                    ? compiled
+                    : SourceDesign.of(new SourceDesign.Request(
+                            sources, linux, series == null ? null : tree -> patched(tree, series)));
 
             compiled = made;
             return made;
         } catch (SourceException e) {
             throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
         }
+    }
+
+    private Map<String, String> patched(Path tree, Path patch) {
+        Series series = SeriesReader.read(tree, patch.toString(), System.in);
+        if (!series.base().files().isEmpty()) {
+            throw new BadInput(
+                    patch + ": found another base than the tree, expected with --source a series that applies to it");
+        }
+        if (command != null) {
+            PrintWriter err = command.commandLine().getErr();
+            series.notes().forEach(note -> err.println("pagetwin: " + Output.oneLine(patch + ": " + note)));
+        }
+        Map<String, String> texts = new TreeMap<>();
+        series.patched().files().forEach((name, entry) -> texts.put(name, entry.text()));
+        return texts;
     }
 
     /** The tree to build as a whole kernel, or null. */

@@ -1,6 +1,6 @@
-package dev.pagetwin.checker.linux.coverage;
+package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.checker.linux.coverage.Unit.Kind;
+import dev.pagetwin.checker.csource.Unit.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -10,6 +10,7 @@ import java.util.Set;
 /** Splits source in the kernel's style into units, without preprocessing it. */
 final class UnitParser {
     private static final Set<String> CONTROL = Set.of("if", "for", "while", "switch");
+    private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
 
     private final List<Unit> units = new ArrayList<>();
     private final List<Token> pending = new ArrayList<>();
@@ -163,9 +164,17 @@ final class UnitParser {
         pending.clear();
     }
 
+    /** The first name before a parenthesis that is not an annotation or inside one. */
     private String functionName() {
-        int parenthesis = words().indexOf("(");
-        return parenthesis > 0 ? pending.get(parenthesis - 1).text() : "";
+        List<String> words = words();
+        for (int i = 0; i + 1 < words.size(); i++) {
+            boolean nested = i > 0 && words.get(i - 1).equals("(");
+            String word = words.get(i);
+            if (words.get(i + 1).equals("(") && Token.isName(word) && !nested && !ANNOTATIONS.contains(word)) {
+                return word;
+            }
+        }
+        return "";
     }
 
     private List<String> words() {

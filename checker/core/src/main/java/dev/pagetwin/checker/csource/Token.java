@@ -1,12 +1,16 @@
-package dev.pagetwin.checker.linux.coverage;
+package dev.pagetwin.checker.csource;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A token of C or assembly. A directive and a line of assembly end with {@link #END}. */
-record Token(String text, int line, boolean directive, boolean firstColumn) {
+/**
+ * A token of C or assembly. A directive and a line of assembly end with {@link #END}.
+ *
+ * @param end the offset after its last character
+ */
+public record Token(String text, int line, int end, boolean directive, boolean firstColumn) {
     static final String END = "\n";
 
     private static final Pattern TOKEN = Pattern.compile(
@@ -14,7 +18,7 @@ record Token(String text, int line, boolean directive, boolean firstColumn) {
                     + "|->|\\+\\+|--|&&|\\|\\||<<|>>|[=!<>]=|\\S");
 
     /** Drops comments and white space. */
-    static List<Token> scan(String source, boolean assembly) {
+    public static List<Token> scan(String source, boolean assembly) {
         List<Token> tokens = new ArrayList<>();
         int line = 1;
         int start = 0;
@@ -23,7 +27,7 @@ record Token(String text, int line, boolean directive, boolean firstColumn) {
             String text = matcher.group();
             if (text.equals(END)) {
                 if (tokens.size() > start && (directive || assembly)) {
-                    tokens.add(new Token(END, tokens.get(tokens.size() - 1).line, directive, false));
+                    tokens.add(new Token(END, tokens.get(tokens.size() - 1).line, matcher.end(), directive, false));
                 }
                 start = tokens.size();
                 directive = false;
@@ -33,7 +37,7 @@ record Token(String text, int line, boolean directive, boolean firstColumn) {
                 // A space after a macro's name turns its parameters into its body.
                 boolean body =
                         directive && tokens.size() == start + 3 && text.equals("(") && Character.isWhitespace(previous);
-                tokens.add(new Token(body ? " (" : text, line, directive, previous == '\n'));
+                tokens.add(new Token(body ? " (" : text, line, matcher.end(), directive, previous == '\n'));
             }
             for (int at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) {
                 line++;
@@ -42,7 +46,7 @@ record Token(String text, int line, boolean directive, boolean firstColumn) {
         return tokens;
     }
 
-    static boolean isName(String text) {
+    public static boolean isName(String text) {
         return Character.isJavaIdentifierStart(text.charAt(0));
     }
 }
