@@ -182,6 +182,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.pagetwin.checker.engine..",
+                        "dev.pagetwin.checker.checkpoint",
                         "dev.pagetwin.checker.stop",
                         "java..",
                         "org.checkerframework..")

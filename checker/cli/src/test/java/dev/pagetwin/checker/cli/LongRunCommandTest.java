@@ -72,7 +72,7 @@ class LongRunCommandTest {
                         + "expected tiny-unuse, tiny-shmem as asked for\n");
         Files.writeString(file, "{}");
         assertThat(brief(few(), "--steps", 100).err())
-                .isEqualTo("pagetwin: " + file + ": format: found nothing, expected a value\n");
+                .isEqualTo("pagetwin: " + file + ": found another format, expected that of this version of pagetwin\n");
         Files.writeString(file, before);
         assertThat(brief(few(), "--steps", 100).out()).contains("200 steps in 2 sessions");
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.engine;
 
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.fuzz.OneLine;
 import dev.pagetwin.checker.fuzz.Target;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +12,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
@@ -33,6 +37,9 @@ public final class CheckpointTarget implements Target {
             .withPartitions(2)
             .withEvery(Duration.ofHours(1));
     private static final byte[] VICTIM = "what lies beside the directory\n".getBytes(StandardCharsets.UTF_8);
+
+    /** A file in the manifest. Group 1 is its name, which the link file lacks. */
+    private static final Pattern FILE = Pattern.compile("\\{(?:\"name\":\"([^\"]*)\")?[^{}]*\"checksum\":[^{}]*}");
 
     private final Path outside;
     private final Path directory;
@@ -98,23 +105,21 @@ public final class CheckpointTarget implements Target {
             end++;
         }
         Chunks chunks = new Chunks(input, end + 1);
-        List<String> lines = new ArrayList<>();
-        for (String line : new String(input, 1, end - 1, StandardCharsets.UTF_8).split("\n")) {
-            String[] words = line.split(" ", -1);
-            switch (words[0]) {
-                case "keys" -> lines.add(filled(words, 1, -1, 2, chunks));
-                case "frontier" -> lines.add(filled(words, 1, 2, 3, chunks));
-                case "links" -> lines.add(filled(words, -1, 2, 3, chunks));
-                default -> lines.add(line);
-            }
+        Matcher file = FILE.matcher(new String(input, 1, end - 1, StandardCharsets.UTF_8));
+        StringBuilder json = new StringBuilder();
+        while (file.find()) {
+            file.appendReplacement(json, Matcher.quoteReplacement(filled(file.group(), name(file), chunks)));
         }
-        Manifest manifest = new Manifest();
-        lines.forEach(manifest::add);
-        Files.write(directory.resolve(Checkpoint.MANIFEST), manifest.bytes());
+        Files.write(
+                directory.resolve(Checkpoint.MANIFEST),
+                RecordFormat.withChecksum(file.appendTail(json).toString()));
     }
 
-    private String filled(String[] words, int name, int length, int sum, Chunks chunks) throws IOException {
-        String named = name < 0 ? LinkFile.NAME : name < words.length ? words[name] : "";
+    private static String name(Matcher file) {
+        return Objects.requireNonNullElse(file.group(1), LinkFile.NAME);
+    }
+
+    private String filled(String json, String named, Chunks chunks) throws IOException {
         byte[] bytes = chunks.next();
         if (named.equals("../victim")) {
             bytes = VICTIM;
@@ -123,15 +128,8 @@ public final class CheckpointTarget implements Target {
         }
         CRC32C crc = new CRC32C();
         crc.update(bytes);
-        fill(words, length, bytes.length);
-        fill(words, sum, crc.getValue());
-        return String.join(" ", words);
-    }
-
-    private static void fill(String[] words, int at, long value) {
-        if (at >= 0 && at < words.length && words[at].equals("*")) {
-            words[at] = String.valueOf(value);
-        }
+        return json.replace("\"length\":*", "\"length\":" + bytes.length)
+                .replace("\"checksum\":*", "\"checksum\":" + crc.getValue());
     }
 
     private static final class Chunks {
@@ -159,25 +157,11 @@ public final class CheckpointTarget implements Target {
         ByteArrayOutputStream head = new ByteArrayOutputStream();
         ByteArrayOutputStream files = new ByteArrayOutputStream();
         head.write(model);
-        for (String line : Files.readString(saved.resolve(Checkpoint.MANIFEST)).split("\n")) {
-            String[] words = line.split(" ");
-            if (words[0].equals("end")) {
-                break;
-            }
-            switch (words[0]) {
-                case "keys" -> {
-                    words[2] = "*";
-                    put(saved.resolve(words[1]), files);
-                }
-                case "frontier", "links" -> {
-                    put(saved.resolve(words[0].equals("links") ? LinkFile.NAME : words[1]), files);
-                    words[2] = "*";
-                    words[3] = "*";
-                }
-                default -> {}
-            }
-            head.writeBytes((String.join(" ", words) + "\n").getBytes(StandardCharsets.UTF_8));
+        String json = RecordFormat.read(saved.resolve(Checkpoint.MANIFEST), Manifest.MAX_BYTES);
+        for (Matcher file = FILE.matcher(json); file.find(); ) {
+            put(saved.resolve(name(file)), files);
         }
+        head.writeBytes(json.replaceAll("(\"(length|checksum)\":)\\d+", "$1*").getBytes(StandardCharsets.UTF_8));
         head.write(0);
         head.writeBytes(files.toByteArray());
         return head.toByteArray();

@@ -38,29 +38,28 @@ class HostileCheckpointTest {
     @Test
     void aNameThatLeadsOutOfTheDirectoryIsRefused() throws IOException {
         String none = "the manifest has an invalid or duplicate file name";
-        assertThat(refusal("frontier frontier-\\d+", "frontier ../victim")).isEqualTo(none);
-        assertThat(refusal("frontier frontier-\\d+", "frontier manifest")).isEqualTo(none);
-        assertThat(refusal("keys keys-\\d+", "keys /etc/passwd")).isEqualTo(none);
-        assertThat(refusal("frontier frontier-\\d+", "frontier frontier-x")).isEqualTo(none);
+        assertThat(refusal("frontier-\\d+", "../victim")).isEqualTo(none);
+        assertThat(refusal("frontier-\\d+", "manifest")).isEqualTo(none);
+        assertThat(refusal("keys-\\d+", "/etc/passwd")).isEqualTo(none);
+        assertThat(refusal("frontier-\\d+", "frontier-x")).isEqualTo(none);
     }
 
     @Test
     void countsThatContradictEachOtherAreRefused() throws IOException {
-        assertThat(refusal("\nlevels 1", "\nlevels 2")).matches("it has the keys of \\d+ states instead of \\d+");
-        assertThat(refusal("\nlevels 1", "\nlevels 9223372036854775807")).startsWith("it has the keys of");
-        assertThat(refusal("\nlevels 1", "\nlevels -1")).isEqualTo("line 'levels' has -1 instead of a count");
-        assertThat(refusal("(keys keys-\\d+ \\*) \\d+", "$1 -1")).matches("keys-\\d+ has -1 keys .*");
-        assertThat(refusal("(keys keys-\\d+ \\*) \\d+", "$1 1073741820"))
+        assertThat(refusal("(?<=levels\":\\[)1", "2")).matches("it has the keys of \\d+ states instead of \\d+");
+        assertThat(refusal("(?<=levels\":\\[)1", "9223372036854775807")).startsWith("it has the keys of");
+        assertThat(refusal("(?<=levels\":\\[)1", "-1")).isEqualTo("'levels' has -1 instead of a count");
+        assertThat(refusal("(?<=counts\":\\[)\\d+", "-1")).matches("keys-\\d+ has -1 keys .*");
+        assertThat(refusal("(?<=counts\":\\[)\\d+", "1073741820"))
                 .matches("keys-\\d+ has 1073741820 keys in a partition, at most 1073741819");
-        assertThat(refusal("(keys keys-\\d+ \\*) \\d+", "$1 1073741819"))
-                .matches("keys-\\d+ has \\d+ bytes instead .*");
-        assertThat(refusal("\nlinks \\d+", "\nlinks 1000000000")).startsWith("it has the links of 1000000000 levels");
-        assertThat(refusal("\ndeadlocks [^\n]*", "\ndeadlocks 1 2147483647 0"))
+        assertThat(refusal("(?<=counts\":\\[)\\d+", "1073741819")).matches("keys-\\d+ has \\d+ bytes instead .*");
+        assertThat(refusal("(?<=\\{\"levels\":)\\d+", "1000000000"))
+                .startsWith("it has the links of 1000000000 levels");
+        assertThat(refusal("(deadlock\":\\[)", "$1{\"level\":2147483647,\"position\":0}"))
                 .startsWith("it refers to a state at depth 2147483647 of");
-        assertThat(refusal("\nnumber \\d+", "\nnumber 2147483647")).isEqualTo("the manifest cannot be read");
-        assertThat(refusal("\ncounters [^\n]*", "\ncounters 1 2"))
-                .isEqualTo("line 'counters' has 2 numbers instead of 1");
-        assertThat(refusal("\nfrontier", "\nfrontier\nfrontier")).isNotNull();
+        assertThat(refusal("(?<=number\":)\\d+", "2147483647")).isEqualTo("the manifest cannot be read");
+        assertThat(refusal("(?<=counters\":\\[)", "1,")).isEqualTo("'counters' has 2 numbers instead of 1");
+        assertThat(refusal("(frontier..)\\{.*?}", "$1null")).startsWith("found another format");
     }
 
     @Test
@@ -94,10 +93,10 @@ class HostileCheckpointTest {
     @Test
     void aManifestOfMoreThanTheMostBytesIsRefused() throws IOException {
         Path file = temp.resolve("large");
-        Files.write(file, new byte[Manifest.BYTES]);
-        assertThatThrownBy(() -> Manifest.read(file)).hasMessage("its checksum is wrong");
-        Files.write(file, new byte[Manifest.BYTES + 1]);
-        assertThatThrownBy(() -> Manifest.read(file)).hasMessage("the manifest has more than 16777216 bytes");
+        Files.write(file, new byte[Manifest.MAX_BYTES]);
+        assertThatThrownBy(() -> Manifest.read(file)).hasMessageStartingWith("found another format");
+        Files.write(file, new byte[Manifest.MAX_BYTES + 1]);
+        assertThatThrownBy(() -> Manifest.read(file)).hasMessageStartingWith("found more than 16777216 bytes");
     }
 
     @Test

@@ -80,11 +80,7 @@ class KilledExploreLarge {
         if (!Files.exists(file)) {
             return new long[0];
         }
-        Manifest manifest = Manifest.parse(Files.readAllBytes(file));
-        while (!manifest.isNext("levels")) {
-            manifest.skip();
-        }
-        return manifest.numbers("levels");
+        return Manifest.read(file).levels();
     }
 
     private static long states(Path saved) throws IOException {

@@ -1,12 +1,15 @@
 package dev.pagetwin.checker.engine;
 
+import dev.pagetwin.checker.checkpoint.FormatException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -20,7 +23,6 @@ import java.util.zip.CRC32C;
  */
 final class Checkpoint implements AutoCloseable {
     static final String MANIFEST = "manifest";
-    private static final String FORMAT = "pagetwin-exploration-1";
     private static final int MANY = 16;
 
     /** Valid file names. None can escape the directory. */
@@ -114,28 +116,29 @@ final class Checkpoint implements AutoCloseable {
     }
 
     private void saveManifest(Totals totals) throws IOException {
-        Manifest m = new Manifest();
-        m.add(FORMAT);
-        addIdentity(m);
-        m.add("number", number);
-        m.add("levels", totals.levels());
-        m.add("transitions", totals.transitions);
         StateId deadlock = totals.deadlock;
-        m.add("deadlocks", new long[] {
-            totals.deadlocks, deadlock == null ? -1 : deadlock.level(), deadlock == null ? -1 : deadlock.position()
-        });
-        m.add("enabled", totals.enabled);
-        m.add("taken", totals.taken);
-        m.add("fresh", totals.fresh);
-        m.add("counters", totals.counters);
-        for (KeyFile file : keyFiles) {
-            String counts = String.join(
-                    " ", file.runs().stream().map(run -> "" + run.count()).toList());
-            m.add("keys", file.name(), file.checksum(), counts);
-        }
-        m.add("links", links.levels(), links.length(), links.checksum().getValue());
-        m.add("frontier", frontier.name(), frontier.length(), frontier.checksum());
-        byte[] bytes = m.bytes();
+        List<Manifest.Keys> keys = keyFiles.stream()
+                .map(file -> new Manifest.Keys(
+                        file.name(),
+                        file.checksum(),
+                        file.runs().stream().mapToInt(KeyRun::count).toArray()))
+                .toList();
+        Manifest manifest = new Manifest(
+                identity(),
+                number,
+                totals.levels(),
+                totals.transitions,
+                totals.deadlocks,
+                deadlock == null ? List.of() : List.of(deadlock),
+                totals.enabled,
+                totals.taken,
+                totals.fresh,
+                totals.counters,
+                keys,
+                new Manifest.Links(
+                        links.levels(), links.length(), links.checksum().getValue()),
+                frontier);
+        byte[] bytes = manifest.bytes();
         String temporary = directory.newTemporary();
         long old = directory.has(MANIFEST) ? Files.size(directory.file(MANIFEST)) : 0;
         try (WordWriter out = new WordWriter(directory, temporary)) {
@@ -147,11 +150,13 @@ final class Checkpoint implements AutoCloseable {
         directory.sync();
     }
 
-    private void addIdentity(Manifest m) {
-        m.add("model", model.name());
-        m.add("actions", String.join(",", model.actions()));
-        m.add("counted", String.join(",", model.counters()));
-        m.add("shape", partitions, width, model.payloadWords());
+    private Map<String, String> identity() {
+        Map<String, String> identity = new LinkedHashMap<>();
+        identity.put("model", model.name());
+        identity.put("actions", String.join(",", model.actions()));
+        identity.put("counted", String.join(",", model.counters()));
+        identity.put("shape", partitions + " " + width + " " + model.payloadWords());
+        return identity;
     }
 
     /** Validates and loads the checkpoint in the directory. */
@@ -167,9 +172,9 @@ final class Checkpoint implements AutoCloseable {
             throw damaged(directory, "a file is missing: " + e.getMessage());
         } catch (EOFException e) {
             throw damaged(directory, "a file is too short");
-        } catch (CheckpointException e) {
+        } catch (CheckpointException | FormatException e) {
             throw damaged(directory, String.valueOf(e.getMessage()));
-        } catch (NumberFormatException | IndexOutOfBoundsException | ArithmeticException e) {
+        } catch (IndexOutOfBoundsException | ArithmeticException e) {
             throw damaged(directory, "the manifest cannot be read");
         }
         return checkpoint;
@@ -181,42 +186,53 @@ final class Checkpoint implements AutoCloseable {
 
     private void load(Totals totals, LinkArchive archive) throws IOException {
         Manifest m = Manifest.read(directory.file(MANIFEST));
-        m.text(FORMAT);
         checkIdentity(m);
         // The next checkpoint's number must not overflow either.
-        number = Math.decrementExact(Math.toIntExact(m.numbers("number", 1)[0] + 1));
-        for (long states : m.numbers("levels")) {
-            totals.addLevel(states);
+        number = Math.decrementExact(Math.toIntExact(count("number", m.number()) + 1));
+        for (long states : m.levels()) {
+            totals.addLevel(count("levels", states));
         }
-        totals.transitions = m.numbers("transitions", 1)[0];
-        long[] deadlocks = m.signed("deadlocks", 3);
-        totals.deadlocks = deadlocks[0];
-        totals.deadlock = deadlocks[1] < 0 ? null : place(deadlocks, totals);
-        Totals.add(totals.enabled, m.numbers("enabled", totals.enabled.length));
-        Totals.add(totals.taken, m.numbers("taken", totals.taken.length));
-        Totals.add(totals.fresh, m.numbers("fresh", totals.fresh.length));
-        Totals.add(totals.counters, m.numbers("counters", totals.counters.length));
-        directory.found(m.length());
+        totals.transitions = count("transitions", m.transitions());
+        totals.deadlocks = count("deadlocks", m.deadlocks());
+        for (StateId state : m.deadlock()) {
+            if (state.level() < 0 || state.level() > totals.depth() || state.position() < 0) {
+                throw new CheckpointException(
+                        "it refers to a state at depth " + state.level() + " of " + totals.depth());
+            }
+            totals.deadlock = state;
+        }
+        addCounts("enabled", totals.enabled, m.enabled());
+        addCounts("taken", totals.taken, m.taken());
+        addCounts("fresh", totals.fresh, m.fresh());
+        addCounts("counters", totals.counters, m.counters());
+        directory.found(m.bytes().length);
         loadFiles(m, totals, archive);
         complete = true;
     }
 
-    private static StateId place(long[] deadlock, Totals totals) throws CheckpointException {
-        if (deadlock[1] > totals.depth() || deadlock[2] < 0) {
-            throw new CheckpointException("it refers to a state at depth " + deadlock[1] + " of " + totals.depth());
+    private static long count(String name, long value) throws CheckpointException {
+        if (value < 0) {
+            throw new CheckpointException("'" + name + "' has " + value + " instead of a count");
         }
-        return new StateId((int) deadlock[1], deadlock[2]);
+        return value;
+    }
+
+    private static void addCounts(String name, long[] totals, long[] saved) throws CheckpointException {
+        if (saved.length != totals.length) {
+            throw new CheckpointException(
+                    "'" + name + "' has " + saved.length + " numbers instead of " + totals.length);
+        }
+        for (int i = 0; i < saved.length; i++) {
+            totals[i] += count(name, saved[i]);
+        }
     }
 
     private void checkIdentity(Manifest m) throws CheckpointException {
-        Manifest own = new Manifest();
-        addIdentity(own);
-        for (String line : new String[] {"model", "actions", "counted", "shape"}) {
-            String ours = own.text(line);
-            String theirs = m.text(line);
-            if (!ours.equals(theirs)) {
-                throw new CheckpointException(
-                        "it belongs to another exploration (" + line + " " + Manifest.shown(theirs) + ")");
+        for (Map.Entry<String, String> ours : identity().entrySet()) {
+            String theirs = m.identity().getOrDefault(ours.getKey(), "");
+            if (!ours.getValue().equals(theirs)) {
+                throw new CheckpointException("it belongs to another exploration (" + ours.getKey() + " "
+                        + FormatException.shown(theirs) + ")");
             }
         }
     }
@@ -224,8 +240,8 @@ final class Checkpoint implements AutoCloseable {
     private void loadFiles(Manifest m, Totals totals, LinkArchive archive) throws IOException {
         Set<String> names = new HashSet<>();
         long keys = 0;
-        while (m.isNext("keys")) {
-            KeyFile file = loadKeys(m.text("keys").split(" "), names);
+        for (Manifest.Keys saved : m.keys()) {
+            KeyFile file = loadKeys(saved, names);
             keyFiles.add(file);
             keys = Math.addExact(keys, file.keys());
         }
@@ -233,39 +249,38 @@ final class Checkpoint implements AutoCloseable {
         if (keys != totals.distinct()) {
             throw new CheckpointException("it has the keys of " + keys + " states instead of " + totals.distinct());
         }
-        long[] numbers = m.numbers("links", 3);
+        long levels = m.links().levels();
+        long length = count("links", m.links().length());
         // A finished search also has links for a final, empty level.
-        if (numbers[0] - totals.levels().length < 0 || numbers[0] - totals.levels().length > 1) {
-            throw new CheckpointException("it has the links of " + numbers[0] + " levels of " + totals.levels().length);
+        if (levels - totals.levels().length < 0 || levels - totals.levels().length > 1) {
+            throw new CheckpointException("it has the links of " + levels + " levels of " + totals.levels().length);
         }
-        CRC32C sum = WordReader.check(directory, LinkFile.NAME, numbers[1], false, numbers[2]);
-        links = new LinkFile((int) numbers[0], numbers[1], sum);
+        CRC32C sum = WordReader.check(
+                directory, LinkFile.NAME, length, false, m.links().checksum());
+        links = new LinkFile((int) levels, length, sum);
         links.load(directory, partitions, archive);
-        String[] words = m.text("frontier").split(" ");
-        frontier = new FrontierFile(own(FRONTIER, words[0], names), Long.parseLong(words[1]), Long.parseLong(words[2]));
+        frontier = m.frontier();
+        own(FRONTIER, frontier.name(), names);
         WordReader.check(directory, frontier.name(), frontier.length(), true, frontier.checksum());
-        m.end();
         directory.keepOnly(names);
     }
 
-    private KeyFile loadKeys(String[] words, Set<String> names) throws IOException {
-        String name = own(KEYS, words[0], names);
-        long[] sizes = Manifest.numbers(words, 1);
-        if (sizes.length != partitions + 1) {
-            throw new CheckpointException(name + " has " + (sizes.length - 1) + " partitions instead of " + partitions);
+    private KeyFile loadKeys(Manifest.Keys saved, Set<String> names) throws IOException {
+        String name = own(KEYS, saved.name(), names);
+        int[] counts = saved.counts();
+        if (counts.length != partitions) {
+            throw new CheckpointException(name + " has " + counts.length + " partitions instead of " + partitions);
         }
-        int[] counts = new int[partitions];
         long keys = 0;
         for (int p = 0; p < partitions; p++) {
-            if (sizes[p + 1] < 0 || sizes[p + 1] > KeyFile.MAX / width) {
+            if (counts[p] < 0 || counts[p] > KeyFile.MAX / width) {
                 throw new CheckpointException(
-                        name + " has " + sizes[p + 1] + " keys in a partition, at most " + KeyFile.MAX / width);
+                        name + " has " + counts[p] + " keys in a partition, at most " + KeyFile.MAX / width);
             }
-            counts[p] = (int) sizes[p + 1];
             keys += counts[p];
         }
-        WordReader.check(directory, name, 8L * width * keys, true, sizes[0]);
-        return KeyFile.read(directory, name, sizes[0], counts, width);
+        WordReader.check(directory, name, 8L * width * keys, true, saved.checksum());
+        return KeyFile.read(directory, name, saved.checksum(), counts, width);
     }
 
     /** Checks that a file name matches the pattern and is not a duplicate. */

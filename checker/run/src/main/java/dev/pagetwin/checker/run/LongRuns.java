@@ -1,15 +1,14 @@
 package dev.pagetwin.checker.run;
 
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.checkpoint.FormatException;
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.search.longrun.LongRun;
-import dev.pagetwin.checker.search.longrun.LongRunException;
 import dev.pagetwin.checker.search.longrun.LongRunFile;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,33 +42,23 @@ final class LongRuns {
 
     private LongRun read() {
         try {
-            long size = Files.size(file);
-            if (size > LongRunFile.MAX) {
-                throw new BadInput(file + ": found " + size + " bytes, expected " + LongRunFile.MAX + " at most");
-            }
-            return LongRunFile.parse(Files.readString(file));
-        } catch (CharacterCodingException e) {
-            throw new BadInput(file + ": found bytes that are not UTF-8, expected a saved run");
+            return LongRunFile.parse(RecordFormat.read(file, LongRunFile.MAX_BYTES));
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
-        } catch (LongRunException e) {
+        } catch (FormatException e) {
             throw new BadInput(file + ": " + e.getMessage());
         }
     }
 
     private void expect(String what, String found, String expected) {
         if (!found.equals(expected)) {
-            throw new BadInput(file + ": found a run where " + what + " is " + cut(found) + ", expected "
-                    + cut(expected) + " as asked for");
+            throw new BadInput(file + ": found a run where " + what + " is " + FormatException.shown(found)
+                    + ", expected " + FormatException.shown(expected) + " as asked for");
         }
-    }
-
-    private static String cut(String text) {
-        return text.length() > 60 ? text.substring(0, 60) + "..." : text;
     }
 
     /** Saves the run atomically. */
     void save(LongRun run) throws IOException {
-        AtomicFile.write(file, LongRunFile.text(run).getBytes(StandardCharsets.UTF_8));
+        AtomicFile.write(file, RecordFormat.withChecksum(LongRunFile.text(run)));
     }
 }

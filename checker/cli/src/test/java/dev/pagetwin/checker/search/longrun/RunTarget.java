@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.search.longrun;
 
+import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.fuzz.OneLine;
 import dev.pagetwin.checker.fuzz.Target;
 import dev.pagetwin.spec.id.Rejection;
@@ -34,8 +35,7 @@ public final class RunTarget implements Target {
         full.coverage().judged("NoLostTags", 5);
         full.coverage().changed(BlockChange.values()[0], 1);
         full.coverage().races().add(0, 0, 2);
-        byte[] begun = "{\"format\":\"pagetwin long run 1\"}".getBytes(StandardCharsets.UTF_8);
-        return List.of(bytes(empty), bytes(full), begun);
+        return List.of(bytes(empty), bytes(full));
     }
 
     private static byte[] bytes(LongRun run) {
@@ -47,7 +47,7 @@ public final class RunTarget implements Target {
         LongRun run;
         try {
             run = LongRunFile.parse(new String(input, StandardCharsets.UTF_8));
-        } catch (LongRunException e) {
+        } catch (FormatException e) {
             OneLine.check(String.valueOf(e.getMessage()));
             return false;
         }
@@ -56,7 +56,7 @@ public final class RunTarget implements Target {
             if (!LongRunFile.text(LongRunFile.parse(text)).equals(text)) {
                 throw new AssertionError("written as another run:\n" + text);
             }
-        } catch (LongRunException e) {
+        } catch (FormatException e) {
             throw new AssertionError("cannot be read again:\n" + text, e);
         }
         LongRun.reached(run.coverage());

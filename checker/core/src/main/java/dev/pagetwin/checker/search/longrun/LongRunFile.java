@@ -1,109 +1,155 @@
 package dev.pagetwin.checker.search.longrun;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import dev.pagetwin.checker.checkpoint.FormatException;
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.search.Coverage;
+import dev.pagetwin.checker.search.InFlight;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.monitor.BlockChange;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** Converts a {@link LongRun} to and from JSON. Input is untrusted. */
+/** Converts a {@link LongRun} to and from {@link RecordFormat}. Input is untrusted. */
 public final class LongRunFile {
-    /** Maximum input size in characters: a hundred times the size needed for all presets. */
-    public static final int MAX = 32 << 20;
+    /** A hundred times the size needed for all presets. */
+    public static final int MAX_BYTES = 32 << 20;
 
-    private static final String FORMAT = "pagetwin long run 1";
-    private static final int MAX_SESSIONS = 100_000;
+    /** Small enough to sum without overflow. */
+    private static final long MAX_COUNT = Long.MAX_VALUE / 1024;
+
+    /** Counters are saved by name, so that obsolete ones are detected. Those that are zero are left out. */
+    private record Saved(
+            String design,
+            long seed,
+            List<LongRun.Row> presets,
+            List<LongRun.Session> sessions,
+            List<LongRun.Point> points,
+            Map<String, Counts> operations,
+            Map<String, Long> preconditions,
+            Map<String, Long> blocks,
+            List<Race> races) {}
+
+    private record Counts(long taken, long failed, Map<String, Long> rejected) {}
+
+    private record Race(String inFlight, String operation, long taken) {}
+
+    private static final List<String> IN_FLIGHT =
+            InFlight.ALL.stream().map(InFlight::name).toList();
+    private static final List<String> OPERATIONS =
+            Ops.KINDS.stream().map(OpKind::name).toList();
 
     private LongRunFile() {}
 
-    /** The JSON document, with a trailing newline. */
+    /** One line of JSON. */
     public static String text(LongRun run) {
-        JsonObject json = new JsonObject();
-        json.addProperty("format", FORMAT);
-        json.addProperty("design", run.design());
-        json.addProperty("seed", run.seed());
-        json.add("presets", array(run.rows(), LongRunFile::row));
-        json.add(
-                "sessions",
-                array(run.sessions(), one -> numbers(one.steps(), one.nanos(), one.heapAtStart(), one.heapAtEnd())));
-        json.add("points", array(run.points(), one -> numbers(one.nanos(), one.steps(), one.reached(), one.heap())));
-        json.add("coverage", CoverageJson.of(run.coverage()));
-        return json + "\n";
-    }
-
-    private static <T> JsonArray array(List<T> values, Function<T, JsonElement> each) {
-        JsonArray array = new JsonArray();
-        values.forEach(value -> array.add(each.apply(value)));
-        return array;
-    }
-
-    private static JsonArray numbers(long... values) {
-        JsonArray array = new JsonArray();
-        for (long value : values) {
-            array.add(value);
+        Coverage coverage = run.coverage();
+        Map<String, Counts> operations = new TreeMap<>();
+        coverage.operations().forEach((name, counts) -> {
+            if (counts.taken() + counts.failed() + counts.rejections() > 0) {
+                operations.put(name, new Counts(counts.taken(), counts.failed(), byName(counts.rejected())));
+            }
+        });
+        Map<String, Long> preconditions = new TreeMap<>(coverage.preconditions());
+        preconditions.values().removeIf(count -> count == 0);
+        List<Race> races = new ArrayList<>();
+        for (int i = 0; i < IN_FLIGHT.size(); i++) {
+            for (int j = 0; j < OPERATIONS.size(); j++) {
+                races.add(new Race(
+                        IN_FLIGHT.get(i), OPERATIONS.get(j), coverage.races().taken(i, j)));
+            }
         }
-        return array;
-    }
-
-    private static JsonObject row(LongRun.Row row) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", row.preset());
-        json.addProperty("runs", row.runs());
-        json.addProperty("steps", row.steps());
-        json.addProperty("nanos", row.nanos());
-        return json;
+        races.removeIf(race -> race.taken() == 0);
+        return RecordFormat.PLAIN.encode(new Saved(
+                run.design(),
+                run.seed(),
+                run.rows(),
+                run.sessions(),
+                run.points(),
+                operations,
+                preconditions,
+                byName(coverage.blocks()),
+                races));
     }
 
     /**
-     * Parses a saved search.
+     * Parses the result of {@link #text}.
      *
-     * @throws LongRunException if the text is invalid
+     * @throws FormatException if the text is invalid
      */
-    public static LongRun parse(String text) throws LongRunException {
-        if (text.length() > MAX) {
-            throw new LongRunException("found " + text.length() + " characters, expected " + MAX + " at most");
-        }
-        JsonElement json;
-        try {
-            json = JsonParser.parseString(text);
-        } catch (JsonParseException | NumberFormatException e) {
-            throw new LongRunException("found invalid JSON, expected a saved run");
-        }
-        JsonPart all = JsonPart.root(json);
-        if (!all.at("format").text().equals(FORMAT)) {
-            throw all.at("format").wrong("\"" + FORMAT + "\"");
-        }
-        List<LongRun.Row> rows = new ArrayList<>();
-        for (JsonPart row : all.at("presets").list(10_000)) {
-            rows.add(new LongRun.Row(
-                    row.at("name").text(),
-                    row.at("runs").count(),
-                    row.at("steps").count(),
-                    row.at("nanos").count()));
-        }
-        List<LongRun.Session> sessions = new ArrayList<>();
-        for (JsonPart session : all.at("sessions").list(MAX_SESSIONS)) {
-            long[] n = session.counts(4);
-            sessions.add(new LongRun.Session(n[0], n[1], n[2], n[3]));
-        }
-        List<LongRun.Point> points = new ArrayList<>();
-        for (JsonPart point : all.at("points").list(10_000)) {
-            long[] n = point.counts(4);
-            points.add(new LongRun.Point(n[0], n[1], n[2], n[3]));
-        }
-        Coverage coverage = CoverageJson.read(all.at("coverage"));
-        long steps = 0;
-        for (LongRun.Row row : rows) {
-            steps += row.steps();
-        }
+    public static LongRun parse(String text) {
+        Saved saved = RecordFormat.PLAIN.decode(text, Saved.class);
+        saved.presets().forEach(row -> checkCounts("presets", row.runs(), row.steps(), row.nanos()));
+        saved.sessions().forEach(s -> checkCounts("sessions", s.steps(), s.nanos(), s.heapAtStart(), s.heapAtEnd()));
+        saved.points().forEach(p -> checkCounts("points", p.nanos(), p.steps(), p.reached(), p.heap()));
+        Coverage coverage = coverage(saved);
+        long steps = saved.presets().stream().mapToLong(LongRun.Row::steps).sum();
         if (steps != coverage.steps()) {
-            throw new LongRunException(
+            throw new FormatException(
                     "coverage: found " + coverage.steps() + " steps, expected the " + steps + " of its presets");
         }
-        return new LongRun(all.at("design").text(), all.at("seed").number(), rows, coverage, sessions, points);
+        return new LongRun(saved.design(), saved.seed(), saved.presets(), coverage, saved.sessions(), saved.points());
+    }
+
+    private static Coverage coverage(Saved saved) {
+        Coverage coverage = new Coverage();
+        saved.operations().forEach((name, counts) -> {
+            indexOf(name, OPERATIONS, "an operation");
+            checkCounts(name, counts.taken(), counts.failed());
+            coverage.counted(
+                    name,
+                    counts.taken(),
+                    counts.failed(),
+                    byConstant(counts.rejected(), Rejection.values(), "a rejection reason"));
+        });
+        List<String> properties = List.copyOf(coverage.preconditions().keySet());
+        saved.preconditions().forEach((name, count) -> {
+            indexOf(name, properties, "a property");
+            checkCounts(name, count);
+            coverage.judged(name, count);
+        });
+        byConstant(saved.blocks(), BlockChange.values(), "a contpte block transition")
+                .forEach(coverage::changed);
+        for (Race race : saved.races()) {
+            checkCounts("races", race.taken());
+            int inFlight = indexOf(race.inFlight(), IN_FLIGHT, "an in-progress activity");
+            coverage.races().add(inFlight, indexOf(race.operation(), OPERATIONS, "an operation"), race.taken());
+        }
+        return coverage;
+    }
+
+    private static <E extends Enum<E>> Map<String, Long> byName(Map<E, Long> counts) {
+        Map<String, Long> named = new TreeMap<>();
+        counts.forEach((constant, count) -> named.put(constant.name(), count));
+        return named;
+    }
+
+    private static <E extends Enum<E>> Map<E, Long> byConstant(Map<String, Long> named, E[] all, String expected) {
+        List<String> names = Stream.of(all).map(constant -> constant.name()).toList();
+        Map<E, Long> counts = new TreeMap<>();
+        named.forEach((name, count) -> {
+            counts.put(all[indexOf(name, names, expected)], count);
+            checkCounts(name, count);
+        });
+        return counts;
+    }
+
+    private static int indexOf(String name, List<String> known, String expected) {
+        if (!known.contains(name)) {
+            throw new FormatException("coverage: found '" + FormatException.shown(name) + "', expected " + expected);
+        }
+        return known.indexOf(name);
+    }
+
+    private static void checkCounts(String where, long... counts) {
+        for (long count : counts) {
+            if (count < 0 || count > MAX_COUNT) {
+                throw new FormatException(where + ": found " + count + ", expected a number from 0 to " + MAX_COUNT);
+            }
+        }
     }
 }

@@ -1,7 +1,8 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.checkpoint.FormatException;
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.search.Campaign;
@@ -9,15 +10,16 @@ import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The file behind {@code --resume}: a checksum, and a line of JSON. Every method may throw {@link BadInput}. */
+/** The file behind {@code --resume}, in {@link RecordFormat}. Every method may throw {@link BadInput}. */
 public final class CheckpointFile {
+    private static final int MAX_BYTES = 1 << 30;
+
     private final Path file;
     /** What the saved coverage and bugs are only valid for. */
     private final Map<String, String> subject = new LinkedHashMap<>();
@@ -53,15 +55,13 @@ public final class CheckpointFile {
         if (!Files.exists(file)) {
             return null;
         }
-        String[] lines = new String(bytes(file), StandardCharsets.UTF_8).split("\n", 2);
-        if (lines.length < 2 || !lines[0].equals(Digest.of(lines[1]))) {
-            throw new BadInput(file + ": found a wrong checksum, expected a saved campaign");
-        }
         Content saved;
         try {
-            saved = Codec.decode(lines[1], Content.class);
-        } catch (JsonParseException e) {
-            throw new BadInput(file + ": found another format, expected a campaign of this version of pagetwin");
+            saved = Codec.decode(RecordFormat.read(file, MAX_BYTES), Content.class);
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+        } catch (FormatException e) {
+            throw new BadInput(file + ": " + e.getMessage());
         }
         subject.forEach((what, value) -> expect(what, saved.subject().getOrDefault(what, "none"), value));
         Checkpoint checkpoint = saved.checkpoint();
@@ -83,7 +83,7 @@ public final class CheckpointFile {
         String json = Codec.encode(new Content(subject, checkpoint));
         try {
             Directories.createPrivate(Directories.parent(file));
-            AtomicFile.write(file, (Digest.of(json) + "\n" + json).getBytes(StandardCharsets.UTF_8));
+            AtomicFile.write(file, RecordFormat.withChecksum(json));
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be written, " + Output.reason(e));
         }

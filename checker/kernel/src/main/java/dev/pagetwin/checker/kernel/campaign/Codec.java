@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonDeserializationContext;
 import com.google.gson.JsonDeserializer;
@@ -12,6 +11,8 @@ import com.google.gson.JsonSerializer;
 import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.pagetwin.checker.checkpoint.FormatException;
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.spec.syscall.Program;
@@ -24,19 +25,18 @@ import java.util.function.Function;
 
 /** The records of a search as one line of JSON, with programs as text. */
 final class Codec {
-    private static final Gson GSON = new GsonBuilder()
-            .serializeNulls()
-            .disableHtmlEscaping()
-            .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
-            .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
-            .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
-            .registerTypeAdapter(
-                    BitSet.class,
-                    asText(
-                            (BitSet bits) -> Base64.getEncoder().encodeToString(bits.toByteArray()),
-                            text -> BitSet.valueOf(Base64.getDecoder().decode(text))))
-            .registerTypeAdapter(Judgement.class, new Judgements())
-            .create();
+    private static final RecordFormat FORMAT = new RecordFormat(
+            new GsonBuilder()
+                    .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
+                    .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
+                    .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
+                    .registerTypeAdapter(
+                            BitSet.class,
+                            asText(
+                                    (BitSet bits) -> Base64.getEncoder().encodeToString(bits.toByteArray()),
+                                    text -> BitSet.valueOf(Base64.getDecoder().decode(text))))
+                    .registerTypeAdapter(Judgement.class, new Judgements()),
+            true);
 
     /** The fields tell the three kinds apart. */
     private static final class Judgements implements JsonSerializer<Judgement>, JsonDeserializer<Judgement> {
@@ -56,17 +56,12 @@ final class Codec {
     private Codec() {}
 
     static String encode(Record value) {
-        return GSON.toJson(value);
+        return FORMAT.encode(value);
     }
 
-    /** Throws {@link JsonParseException} unless this version of pagetwin could have written the text. */
+    /** Throws {@link FormatException} unless this version of pagetwin could have written the text. */
     static <T extends Record> T decode(String text, Class<T> type) {
-        T value = GSON.fromJson(text, type);
-        // Gson ignores unknown and missing fields.
-        if (value == null || !encode(value).equals(text)) {
-            throw new JsonParseException("found other fields than those of " + type.getSimpleName());
-        }
-        return value;
+        return FORMAT.decode(text, type);
     }
 
     private static <T> TypeAdapter<T> asText(Function<T, String> print, Function<String, T> parse) {

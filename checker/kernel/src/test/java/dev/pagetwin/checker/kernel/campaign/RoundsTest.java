@@ -3,10 +3,10 @@ package dev.pagetwin.checker.kernel.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.engine.ModelSource;
 import dev.pagetwin.checker.engine.ProgressListener;
 import dev.pagetwin.checker.engine.SearchResult;
-import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
@@ -255,11 +255,10 @@ class RoundsTest {
     void aDamagedOrOutdatedFileIsRefused() throws IOException {
         new Fake().checkpoint(START);
         Path path = temp.resolve("private/campaign");
-        List<String> lines = Files.readAllLines(path);
-        String json = lines.get(1).replace("bugs", "faults");
-        Files.writeString(path, lines.get(0) + "\n" + json);
+        String json = RecordFormat.read(path, 1 << 20).replace("bugs", "faults");
+        Files.writeString(path, Files.readString(path).replace("bugs", "faults"));
         refused(campaign, 1, "wrong checksum");
-        Files.writeString(path, Digest.of(json) + "\n" + json);
+        Files.write(path, RecordFormat.withChecksum(json));
         refused(campaign, 1, "another format");
     }
 

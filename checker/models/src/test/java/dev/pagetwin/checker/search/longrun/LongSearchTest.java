@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.pagetwin.checker.bug.SeededBugs;
 import dev.pagetwin.checker.catalogue.SeededBug;
+import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.Limit;
@@ -41,6 +42,10 @@ class LongSearchTest {
         return new LongSearch(PRESETS, MTE, run, threads, Stop.NEVER);
     }
 
+    private static String text(Coverage coverage) {
+        return LongRunFile.text(new LongRun("", 0, List.of(), coverage, List.of(), List.of()));
+    }
+
     @Test
     void noNumberOfThreadsChangesWhatIsReached() throws IOException {
         LongRun alone = begun();
@@ -48,7 +53,7 @@ class LongSearchTest {
         assertThat(search(alone, 1).steps(5_000, Progress.NONE, run -> {})).isNull();
         assertThat(search(crowd, 3).steps(5_000, Progress.NONE, run -> {})).isNull();
         assertThat(alone.coverage().steps()).isEqualTo(5_000);
-        assertThat(CoverageJson.of(crowd.coverage())).isEqualTo(CoverageJson.of(alone.coverage()));
+        assertThat(text(crowd.coverage())).isEqualTo(text(alone.coverage()));
         for (int i = 0; i < PRESETS.size(); i++) {
             assertThat(crowd.row(i).runs()).isEqualTo(alone.row(i).runs()).isPositive();
             assertThat(crowd.row(i).steps()).isEqualTo(alone.row(i).steps()).isPositive();
@@ -70,7 +75,7 @@ class LongSearchTest {
             after.run(7, Limit.ofSteps(1_000), Progress.NONE);
             byHand.add(after.coverage());
         }
-        assertThat(CoverageJson.of(read.coverage())).isEqualTo(CoverageJson.of(byHand));
+        assertThat(text(read.coverage())).isEqualTo(text(byHand));
         assertThat(read.sessions()).hasSize(2).allMatch(session -> session.steps() == 3_000);
     }
 
@@ -105,28 +110,26 @@ class LongSearchTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            "format":"pagetwin long run 1" | "format":"2"      | format: found "2", expected "pagetwin long run 1"
-            "seed":7                       | "seed":7.5        | seed: found 7.5, expected a whole number of 18 digits at most
-            "seed":7                       | "seed":1e400      | seed: found 1e400, expected a whole number of 18 digits at most
-            "seed":7,                      | ''                | seed: found nothing, expected a value
-            "name":"tiny-pair",                | "name":[],        | presets[2].name: found [], expected a text of 200 characters at most
-            "sessions":[                   | "sessions":[7,    | sessions[0]: found 7, expected a list
-            "sessions":[                   | "sessions":[[7],  | sessions[0]: found 1 numbers, expected 4
-            "mmap":{                       | "mmap2":{         | coverage.operations.mmap2: found an unknown name, expected that of an operation
-            "mmap":{                       | "mmap":{"odd":3,  | coverage.operations.mmap.odd: found an unknown name, expected that of a result or a rejection reason
-            "mmap":{                       | "mmap":{"taken":-3, | coverage.operations.mmap.taken: found -3, expected a number from 0 to 9007199254740991
-            "NoLostTags":                  | "NoLost":         | coverage.preconditions.NoLost: found an unknown name, expected that of a property
-            "presets":[{                   | "presets":[{{     | found invalid JSON, expected a saved run
+            "seed":7           | "seed":7.5         | found another format, expected that of this version of pagetwin
+            "seed":7           | "seed":1e400       | found another format, expected that of this version of pagetwin
+            "seed":7,          | ''                 | found another format, expected that of this version of pagetwin
+            "sessions":[       | "sessions":[7,     | found another format, expected that of this version of pagetwin
+            "sessions":[       | "sessions":[null,  | found another format, expected that of this version of pagetwin
+            "presets":[{       | "presets":[{{      | found another format, expected that of this version of pagetwin
+            "mmap":{           | "mmap2":{          | coverage: found 'mmap2', expected an operation
+            "rejected":{"      | "rejected":{"A":3," | coverage: found 'A', expected a rejection reason
+            "blocks":{         | "blocks":{"A":3    | coverage: found 'A', expected a contpte block transition
+            "points":[{"nanos":0 | "points":[{"nanos":-3 | points: found -3, expected a number from 0 to 9007199254740991
+            "NoLostTags":      | "NoLost":          | coverage: found 'NoLost', expected a property
             """)
     void aDamagedFileIsRefusedWithTheReason(String was, String is, String message) throws IOException {
         LongRun run = begun();
         search(run, 1).steps(600, Progress.NONE, r -> {});
         String text = LongRunFile.text(run);
         assertThat(text).contains(was);
-        // For a duplicate key, the last value wins.
-        String damaged = text.replace(was, is).replaceAll("(\"taken\":-3,)\"taken\":\\d+,", "$1");
+        String damaged = text.replace(was, is);
         assertThat(catchThrowable(() -> LongRunFile.parse(damaged)))
-                .isInstanceOf(LongRunException.class)
+                .isInstanceOf(FormatException.class)
                 .hasMessage(message);
     }
 
@@ -136,7 +139,7 @@ class LongSearchTest {
         search(run, 1).steps(600, Progress.NONE, r -> {});
         String more = LongRunFile.text(run).replaceFirst("\"steps\":200", "\"steps\":201");
         assertThat(catchThrowable(() -> LongRunFile.parse(more)))
-                .isInstanceOf(LongRunException.class)
+                .isInstanceOf(FormatException.class)
                 .hasMessage("coverage: found 600 steps, expected the 601 of its presets");
     }
 }
