@@ -51,7 +51,7 @@ public final class Redundancy {
     }
 
     /** Measures the contribution of one check. */
-    public CheckContribution worth(OracleCheck part) {
+    public CheckContribution contribution(OracleCheck part) {
         List<DetectionChange> losses = new ArrayList<>();
         List<SeededBug> own = new ArrayList<>();
         cases.forEach((bug, one) -> {

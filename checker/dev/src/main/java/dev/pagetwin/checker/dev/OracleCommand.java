@@ -159,7 +159,7 @@ final class OracleCommand extends Command {
         List<CheckContribution> rows = new ArrayList<>();
         for (OracleCheck part : OracleChecks.ALL) {
             progress.at("without " + part.name(), rows.size(), OracleChecks.ALL.size());
-            rows.add(redundancy.worth(part));
+            rows.add(redundancy.contribution(part));
         }
         boolean whole = redundancy.bugs() == SeededBugs.ALL.size();
         OracleReport report = new OracleReport(redundancy.bugs(), whole, patience, rows);

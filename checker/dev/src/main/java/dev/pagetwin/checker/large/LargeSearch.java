@@ -126,14 +126,14 @@ public final class LargeSearch {
 
     private LargeRun.RoundResult round(
             LargeRun.Draw draw, long number, AtomicBoolean over, AtomicLong done, Progress progress, Stop stop) {
-        long[] told = {0};
+        long[] reported = {0};
         LargeRun.RoundResult result = new LargeRun(plan, draw, design)
                 .run(
                         seed * 1_000_003L + number,
                         plan.stepsOf(number),
                         steps -> {
-                            long all = done.addAndGet(steps - told[0]);
-                            told[0] = steps;
+                            long all = done.addAndGet(steps - reported[0]);
+                            reported[0] = steps;
                             synchronized (this) {
                                 progress.at(String.format(Locale.ROOT, "%,d steps", all), all, plan.steps());
                             }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class RedundancyNightly {
     @Test
     void whatIsLostWithoutAPartIsKnownAndAllElseIsFoundLater() throws IOException, CexException {
-        OracleReport report = Worths.report(SearchBudget.DEFAULT);
+        OracleReport report = Contributions.report(SearchBudget.DEFAULT);
         Map<String, String> lost = report.rows().stream()
                 .filter(row -> row.count(Detection.LOST) > 0)
                 .collect(Collectors.toMap(

@@ -20,12 +20,12 @@ class RedundancyTest {
 
     @BeforeAll
     static void switchOff() throws IOException, CexException {
-        redundancy = Worths.redundancy(SearchBudget.NONE);
+        redundancy = Contributions.redundancy(SearchBudget.NONE);
         report = new OracleReport(
                 redundancy.bugs(),
                 true,
                 SearchBudget.NONE,
-                OracleChecks.ALL.stream().map(redundancy::worth).toList());
+                OracleChecks.ALL.stream().map(redundancy::contribution).toList());
     }
 
     @Test

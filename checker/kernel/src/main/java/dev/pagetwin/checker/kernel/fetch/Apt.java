@@ -76,11 +76,11 @@ final class Apt {
 
     /** The host's dpkg architecture name. */
     static String host(Path scratch) {
-        Subprocess.Result said = new Subprocess("dpkg", "--print-architecture").run(scratch, Duration.ofMinutes(1));
-        if (!said.succeeded()) {
-            throw new SetupException("dpkg --print-architecture: " + said.errorLine());
+        Subprocess.Result result = new Subprocess("dpkg", "--print-architecture").run(scratch, Duration.ofMinutes(1));
+        if (!result.succeeded()) {
+            throw new SetupException("dpkg --print-architecture: " + result.errorLine());
         }
-        return said.out().strip();
+        return result.out().strip();
     }
 
     /** Fetches the package lists once. apt verifies their signatures. */
@@ -90,11 +90,11 @@ final class Apt {
         }
         doing.accept("fetching what " + suite.word() + " has");
         configure();
-        Subprocess.Result said = apt("apt-get", "-q", "update", "--error-on=any");
-        if (!said.succeeded()) {
-            String hint = said.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
+        Subprocess.Result result = apt("apt-get", "-q", "update", "--error-on=any");
+        if (!result.succeeded()) {
+            String hint = result.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.errorLine() + hint);
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + result.errorLine() + hint);
         }
         updated = true;
     }
@@ -145,9 +145,9 @@ final class Apt {
     }
 
     private List<String> proxies() {
-        Subprocess.Result said =
+        Subprocess.Result result =
                 new Subprocess("apt-config", "dump").run(directory.resolve("log"), Duration.ofMinutes(1));
-        return said.out()
+        return result.out()
                 .lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .toList();
@@ -164,12 +164,12 @@ final class Apt {
         update();
         List<String> command = new ArrayList<>(List.of("apt-get", "-q", "-s", "--no-install-recommends", "install"));
         command.addAll(names);
-        Subprocess.Result said = apt(command.toArray(String[]::new));
-        if (!said.succeeded()) {
-            throw new SetupException(suite.word() + ": " + said.errorLine());
+        Subprocess.Result result = apt(command.toArray(String[]::new));
+        if (!result.succeeded()) {
+            throw new SetupException(suite.word() + ": " + result.errorLine());
         }
         List<Wanted> wanted = new ArrayList<>();
-        for (String line : said.out().lines().toList()) {
+        for (String line : result.out().lines().toList()) {
             Matcher matcher = PLANNED.matcher(line);
             if (matcher.matches()) {
                 wanted.add(new Wanted(group(matcher, 1), group(matcher, 2)));
@@ -260,16 +260,16 @@ final class Apt {
         List<String> command = new ArrayList<>(List.of("apt-get", "-q", "download"));
         wanted.forEach(one -> command.add(one.exact()));
         doing.accept("fetching " + wanted.get(0).name() + ", " + Directories.megabytes(size(command)));
-        Subprocess.Result said = new Subprocess(command)
+        Subprocess.Result result = new Subprocess(command)
                 .with("APT_CONFIG", directory.resolve("apt.conf").toString())
                 .in(to)
                 .run(directory.resolve("log"), LIMIT);
         List<Path> packages = Directories.files(to).stream()
                 .filter(file -> Directories.name(file).endsWith(".deb"))
                 .toList();
-        if (!said.succeeded() || packages.size() < wanted.size()) {
+        if (!result.succeeded() || packages.size() < wanted.size()) {
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + said.errorLine());
+                    + mirror.sites(directory).main() + ": cannot be fetched, " + result.errorLine());
         }
         return packages;
     }
@@ -314,10 +314,10 @@ final class Apt {
     /** Unpacks packages into one directory without installing them. */
     static void unpack(List<Path> packages, Path to, Path scratch) {
         for (Path one : packages) {
-            Subprocess.Result said =
+            Subprocess.Result result =
                     new Subprocess("dpkg-deb", "-x", one.toString(), to.toString()).run(scratch, Duration.ofMinutes(5));
-            if (!said.succeeded()) {
-                throw new SetupException(Directories.name(one) + ": cannot be unpacked, " + said.errorLine());
+            if (!result.succeeded()) {
+                throw new SetupException(Directories.name(one) + ": cannot be unpacked, " + result.errorLine());
             }
         }
     }

@@ -61,12 +61,12 @@ final class BundledPrograms {
     List<Path> needed(String program, Path scratch) {
         List<String> command = new ArrayList<>(command(program));
         command.add(1, "--list");
-        Subprocess.Result said = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
-        if (!said.succeeded()) {
-            throw new SetupException(program + ": does not load, " + said.errorLine());
+        Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
+        if (!result.succeeded()) {
+            throw new SetupException(program + ": does not load, " + result.errorLine());
         }
         List<Path> files = new ArrayList<>();
-        for (String line : said.out().lines().map(String::strip).toList()) {
+        for (String line : result.out().lines().map(String::strip).toList()) {
             Matcher matcher = FOUND.matcher(line);
             if (matcher.matches()) {
                 files.add(Path.of(String.valueOf(matcher.group(1))));

@@ -128,10 +128,10 @@ final class Modules {
         if (!name.endsWith(".ko.xz")) {
             throw new SetupException(file + ": found an unsupported module compression, expected .ko or .ko.xz");
         }
-        Subprocess.Result said =
+        Subprocess.Result result =
                 new Subprocess(xz.toString(), "-d", target.toString()).run(scratch, Duration.ofMinutes(1));
-        if (!said.succeeded()) {
-            throw new SetupException(file + ": cannot be unpacked, " + said.errorLine());
+        if (!result.succeeded()) {
+            throw new SetupException(file + ": cannot be unpacked, " + result.errorLine());
         }
         return directory.resolve(name.substring(0, name.length() - ".xz".length()));
     }

@@ -74,10 +74,10 @@ final class Qemu {
 
     /** Parses the output of {@code --version}. */
     static String versionOf(Path program, Path scratch) {
-        Subprocess.Result said = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
-        Matcher matcher = VERSION.matcher(said.out());
-        if (!said.succeeded() || !matcher.find()) {
-            throw new SetupException(program + ": found no version of QEMU, " + said.errorLine());
+        Subprocess.Result result = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
+        Matcher matcher = VERSION.matcher(result.out());
+        if (!result.succeeded() || !matcher.find()) {
+            throw new SetupException(program + ": found no version of QEMU, " + result.errorLine());
         }
         return matcher.group().replaceFirst("version ", "");
     }

@@ -223,7 +223,7 @@ public final class Setup {
                 say.accept(name + ": passing over " + e.getMessage());
             }
         }
-        told(name, fetch.get());
+        reportFetched(name, fetch.get());
         return trial.apply(cached);
     }
 
@@ -306,7 +306,7 @@ public final class Setup {
         }
         Kernels kernels = new Kernels(cache, suite -> apt(suite, "arm64"), cache.scratch());
         Kernels.Found found = kernels.find(flavour);
-        told("kernel " + found.name(), kernels.fetch(found));
+        reportFetched("kernel " + found.name(), kernels.fetch(found));
         if (flavour.newest()) {
             marked(found.name());
         }
@@ -322,7 +322,7 @@ public final class Setup {
         }
     }
 
-    private void told(String what, FetchedPackages one) {
+    private void reportFetched(String what, FetchedPackages one) {
         fetched.add(one);
         say.accept(what + ": " + one.line());
     }

@@ -56,12 +56,12 @@ class BuiltKernelTest {
         return new BuiltKernel(KernelCache.at(directory.resolve("cache"))).at(paths, modules);
     }
 
-    private void refused(Path path, String said) {
-        refusedAs(path, path + ": " + said);
+    private void refused(Path path, String message) {
+        refusedAs(path, path + ": " + message);
     }
 
-    private void refusedAs(Path path, String said) {
-        assertThatThrownBy(() -> at(path)).isInstanceOf(SetupException.class).hasMessage(said);
+    private void refusedAs(Path path, String message) {
+        assertThatThrownBy(() -> at(path)).isInstanceOf(SetupException.class).hasMessage(message);
     }
 
     /** A package with one file. */

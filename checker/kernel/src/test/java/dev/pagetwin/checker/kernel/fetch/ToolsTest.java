@@ -30,7 +30,7 @@ class ToolsTest {
     @TempDir
     Path temp;
 
-    private final List<String> said = new ArrayList<>();
+    private final List<String> messages = new ArrayList<>();
     private KernelCache cache;
 
     @BeforeEach
@@ -41,7 +41,7 @@ class ToolsTest {
 
     private Setup setup() {
         Mirror empty = new Mirror("file:" + temp.resolve("mirror"), Mirror.KEYRING, false);
-        return new Setup(cache, empty, said::add, doing -> {}, Stop.NEVER);
+        return new Setup(cache, empty, messages::add, doing -> {}, Stop.NEVER);
     }
 
     private static Path installed(String program) {
@@ -68,7 +68,8 @@ class ToolsTest {
 
         script(gcc, "case $* in *-pipe*) echo as: no library >&2; exit 1; esac", "exec " + real + " \"$@\"");
         assertThatThrownBy(() -> setup().withoutSandbox().toolchain()).hasMessageContaining("cannot be fetched");
-        assertThat(said).containsExactly("compiler: passing over " + gcc + ": cannot build a kernel, as: no library");
+        assertThat(messages)
+                .containsExactly("compiler: passing over " + gcc + ": cannot build a kernel, as: no library");
     }
 
     @Test
@@ -80,7 +81,10 @@ class ToolsTest {
                 "echo plugin requires another API >&2; exit 1");
         assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
-        assertThat(said).singleElement().asString().endsWith("does not run the plugin, plugin requires another API");
+        assertThat(messages)
+                .singleElement()
+                .asString()
+                .endsWith("does not run the plugin, plugin requires another API");
     }
 
     /** The stand-in for QEMU loads the plugin, and exits with the version of the interface that it offers. */
@@ -113,7 +117,7 @@ class ToolsTest {
                 .isInstanceOf(SetupException.class)
                 .hasMessageStartingWith("no sandbox can be made")
                 .hasMessageEndingWith("--no-sandbox");
-        assertThat(said).singleElement().asString().endsWith("does not confine writes");
+        assertThat(messages).singleElement().asString().endsWith("does not confine writes");
         assertThat(setup().withoutSandbox()
                         .prepare(List.of("6.12"), null)
                         .vm()
@@ -169,7 +173,7 @@ class ToolsTest {
         Files.writeString(cache.directoryOf("6.12").resolve("Image"), "not a kennel");
         assertThatThrownBy(() -> setup().withoutSandbox().prepare(List.of("6.12"), null))
                 .hasMessageContaining("cannot be fetched");
-        assertThat(said).containsExactly("kernel 6.12: the cached copy is damaged or outdated");
+        assertThat(messages).containsExactly("kernel 6.12: the cached copy is damaged or outdated");
     }
 
     @Test

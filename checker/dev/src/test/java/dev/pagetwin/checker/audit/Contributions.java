@@ -9,9 +9,9 @@ import dev.pagetwin.checker.twin.OracleChecks;
 import java.io.IOException;
 import java.util.List;
 
-/** What every part is worth for all bugs, by their committed counterexamples. */
-final class Worths {
-    private Worths() {}
+/** The contribution of every check to detecting all bugs, by their committed counterexamples. */
+final class Contributions {
+    private Contributions() {}
 
     static Redundancy redundancy(SearchBudget patience) throws IOException, CexException {
         Redundancy redundancy = new Redundancy(patience);
@@ -24,7 +24,7 @@ final class Worths {
     static OracleReport report(SearchBudget patience) throws IOException, CexException {
         Redundancy redundancy = redundancy(patience);
         List<CheckContribution> rows = OracleChecks.ALL.stream()
-                .map((OracleCheck part) -> redundancy.worth(part))
+                .map((OracleCheck part) -> redundancy.contribution(part))
                 .toList();
         return new OracleReport(redundancy.bugs(), true, patience, rows);
     }
