@@ -7,6 +7,7 @@ import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSlab;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagState;
 
@@ -110,7 +111,8 @@ final class PackedSide implements Side {
             for (int granule = 0; granule < tags.length; granule++) {
                 tags[granule] = (byte) view.tag(pfn, granule);
             }
-            return (view.pteProt(mm, va) == Prot.RW ? "rw" : "ro") + (view.pteTagged(mm, va) ? " tagged" : "")
+            return (view.pteProt(mm, va) == Prot.RW ? "rw" : "ro")
+                    + (PteCodec.isTagged(view.pte(mm, va)) ? " tagged" : "")
                     + (view.pteDirty(mm, va) ? " dirty" : "") + " refs=" + view.refcount(pfn) + " maps="
                     + view.mapcount(pfn) + " data=" + view.data(pfn) + (view.anonExclusive(pfn) ? " exclusive" : "")
                     + " tags=" + (view.tagState(pfn) == TagState.TAGGED ? Shown.tags(tags) : "none");
