@@ -166,6 +166,10 @@ public final class Shrinker {
     }
 
     private void dropEarlier() {
+        // What shows only after a batch need not come from its last programs.
+        for (int i = 0; failure.call() == 0 && i < earlier.size(); i++) {
+            attempt(earlier.subList(0, i), earlier.get(i));
+        }
         if (earlier.isEmpty() || attempt(List.of(), program)) {
             return;
         }
