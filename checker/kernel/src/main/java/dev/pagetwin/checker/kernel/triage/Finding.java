@@ -36,6 +36,18 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(earlier, other, failure);
     }
 
+    /** The programs up to one of them, counted from 0. */
+    Finding through(int last) {
+        return new Finding(earlier.subList(0, last), programs().get(last), failure);
+    }
+
+    /** With other programs in place of the first ones. */
+    Finding startingWith(Finding start) {
+        List<Program> all = Stream.concat(start.programs().stream(), programs().stream().skip(start.programs().size()))
+                .toList();
+        return new Finding(all.subList(0, earlier.size()), all.get(earlier.size()), failure);
+    }
+
     /** To try whether the program fails without the earlier ones. */
     Finding alone() {
         return new Finding(program, failure);

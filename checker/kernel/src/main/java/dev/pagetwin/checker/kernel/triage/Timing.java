@@ -33,7 +33,11 @@ public final class Timing {
         Finding same = finding.in(exact);
         Failure other = exact.failure();
         if (same == null && (other == null || other.kind() == Failure.Kind.LEAK)) {
-            Finding varied = vary(runner, finding, variant -> variant.repeatedOn(runner) != null);
+            // An outcome names only the last program, so the earlier ones must stay as they are.
+            Finding varied = vary(
+                    runner,
+                    finding,
+                    variant -> variant.earlier().equals(finding.earlier()) && variant.repeatedOn(runner) != null);
             if (varied != null) {
                 exact = varied.runOn(runner, Runner.LEAK_RUNS);
                 same = varied.in(exact);
@@ -45,13 +49,17 @@ public final class Timing {
     /** The first variant that {@code fails} accepts, or null. In each, one call has another fail-nth or delay. */
     static @Nullable Finding vary(Runner runner, Finding finding, Predicate<Finding> fails) {
         long limit = runner.cost() + BUDGET;
-        for (int i = finding.program().calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
-            Optional<Finding> failing = Stream.concat(allocations(finding, i), delays(runner, finding, i))
-                    .takeWhile(any -> runner.cost() < limit)
-                    .filter(fails)
-                    .findFirst();
-            if (failing.isPresent()) {
-                return failing.get();
+        for (int at = finding.earlier().size(); at >= 0; at--) {
+            Finding part = finding.through(at);
+            for (int i = part.program().calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
+                Optional<Finding> failing = Stream.concat(allocations(part, i), delays(runner, part, i))
+                        .map(finding::startingWith)
+                        .takeWhile(any -> runner.cost() < limit)
+                        .filter(fails)
+                        .findFirst();
+                if (failing.isPresent()) {
+                    return failing.get();
+                }
             }
         }
         return null;
@@ -59,7 +67,12 @@ public final class Timing {
 
     /** The variants in which another allocation fails. */
     static Stream<Finding> allocations(Finding finding) {
-        return IntStream.range(0, finding.program().calls().size()).boxed().flatMap(i -> allocations(finding, i));
+        return IntStream.rangeClosed(0, finding.earlier().size())
+                .mapToObj(finding::through)
+                .flatMap(part -> IntStream.range(0, part.program().calls().size())
+                        .boxed()
+                        .flatMap(i -> allocations(part, i)))
+                .map(finding::startingWith);
     }
 
     private static Stream<Finding> allocations(Finding finding, int index) {
