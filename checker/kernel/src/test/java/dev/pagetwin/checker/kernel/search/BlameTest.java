@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.kernel.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import java.util.List;
+import java.util.function.Predicate;
+import net.jqwik.api.AfterFailureMode;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
+import net.jqwik.api.constraints.IntRange;
+import net.jqwik.api.statistics.Statistics;
+import net.jqwik.api.statistics.StatisticsReport;
+
+/**
+ * Whole sessions on a fake kernel and its base: the generator, the oracles, the judge and the shrinker. jqwik chooses the
+ * bugs of the two kernels, and the seed of the search.
+ */
+@PropertyDefaults(tries = 10, afterFailure = AfterFailureMode.RANDOM_SEED, edgeCases = EdgeCasesMode.NONE)
+class BlameTest {
+    private static final Capabilities FEATURES = Probe.features(new Runner(FakeKernel.CORRECT));
+
+    /** The session takes only its marks from it. */
+    private static final VmConfig UNUSED = new VmConfig(null, null, null, 0);
+
+    /** In calls. A search that ends at its first bug needs a small part of the second. */
+    private static final int SHORT = 1500;
+
+    private static final int LONG = 60_000;
+
+    /** What goes wrong after a call, which stands for {@code CALL}. */
+    private static final List<String> EFFECTS = List.of(
+            "lost-data on CALL, read",
+            "wrong-data on CALL, read",
+            "wrong-result on CALL, munmap",
+            "warning NAME on CALL",
+            "panic NAME on CALL",
+            "stall NAME on CALL",
+            "late-warning NAME on CALL",
+            "leak 4 committed memory on CALL",
+            "leak 400 committed memory on CALL",
+            "leak kmalloc-128 objects on CALL");
+
+    @Provide
+    Arbitrary<String> baseBugs() {
+        return bugs("in_base", "fork", "mlock", "madvise.dontneed", "setup mglru=yes, mprotect")
+                .list()
+                .ofMinSize(1)
+                .ofMaxSize(2)
+                .map(bugs -> String.join("; ", bugs));
+    }
+
+    @Provide
+    Arbitrary<String> patchBugs() {
+        return bugs("in_patch", "mremap", "migrate", "madvise.pageout", "store, madvise.free");
+    }
+
+    @Provide
+    Arbitrary<String> timedBugs() {
+        return bugs("in_base", "madvise.pageout race=1", "migrate race=1", "madvise.pageout fail-nth=2", "migrate fail-nth=2");
+    }
+
+    private static Arbitrary<String> bugs(String function, String... triggers) {
+        return Combinators.combine(Arbitraries.of(EFFECTS), Arbitraries.of(triggers))
+                .as((effect, trigger) -> effect.replace("NAME", function).replace("CALL", trigger));
+    }
+
+    @Property(seed = "1")
+    void aCorrectKernelPasses(@ForAll int seed) {
+        Search.Result result = session("", null, seed, SHORT, any -> false);
+        assertThat(result.bugs()).isEmpty();
+        assertThat(result.statistics().get("calls")).isGreaterThanOrEqualTo(SHORT);
+    }
+
+    @Property(seed = "1")
+    @StatisticsReport(onFailureOnly = true)
+    void aKernelIsNeverBlamedAgainstItself(@ForAll("baseBugs") String kernel, @ForAll int seed) {
+        List<Bug> bugs = session(kernel, kernel, seed, SHORT, any -> false).bugs();
+        assertThat(bugs).allMatch(Bug::known);
+        Statistics.collect(!bugs.isEmpty());
+        Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
+    }
+
+    @Property(seed = "1")
+    void aPatchThatOnlyShiftsTheTimingIsNeverBlamed(
+            @ForAll("timedBugs") String base, @ForAll @IntRange(min = 1, max = 3) int shift, @ForAll int seed) {
+        List<Bug> bugs = session(base + "; shift " + shift, base, seed, LONG, any -> true).bugs();
+        assertThat(bugs).isNotEmpty().allMatch(Bug::known);
+    }
+
+    @Property(seed = "1")
+    void aBugOnlyInThePatchIsBlamedAndShrunk(@ForAll("patchBugs") String patched, @ForAll int seed) {
+        Finding finding = blamed(patched, "", seed);
+        assertThat(finding.earlier()).isEmpty();
+        assertThat(finding.program().calls()).hasSizeLessThanOrEqualTo(6);
+    }
+
+    @Property(seed = "1")
+    void aBugOfTheBaseHidesNoOther(@ForAll("baseBugs") String base, @ForAll("patchBugs") String bug, @ForAll int seed) {
+        Finding finding = blamed(base + "; " + bug, base, seed);
+        assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(bug)))).isNotNull();
+    }
+
+    @Property(seed = "1", tries = 3)
+    void aSmallLeakShowsBesideALargeOneOfTheSameGauge(@ForAll int seed) {
+        String base = "leak 4000 committed memory on mmap";
+        Finding finding = blamed(base + "; leak 4 committed memory on mlock", base, seed);
+        assertThat(finding.program().toString()).contains("mlock");
+    }
+
+    @Example
+    void aCacheThatFillsIsNoLeak() {
+        String kernel = "cache 1 pages on mmap; cache " + (Runner.LEAK_RUNS - 1) + " kmalloc-64 objects on munmap.all";
+        Search.Result result = session(kernel, null, 1, SHORT, any -> false);
+        assertThat(result.bugs()).isEmpty();
+        assertThat(result.statistics().get("leak checks")).isPositive();
+    }
+
+    @Example
+    void aLeakIsLocatedAmongTheProgramsOfABatch() {
+        Finding finding = blamed("leak 3 pins on madvise.wipeonfork", null, 1);
+        assertThat(finding.earlier()).isEmpty();
+        assertThat(finding.program().calls()).hasSizeLessThanOrEqualTo(2);
+        assertThat(finding.failure()).extracting(Failure::title, Failure::amount).containsExactly("leaked pins", 3L);
+    }
+
+    @Property(seed = "1")
+    void aFailureKeepsTheEarlierProgramThatItNeeds(@ForAll("patchBugs") String bug, @ForAll int seed) {
+        assertThat(blamed(bug + " after mlock", "", seed).earlier()).singleElement().asString().contains("mlock");
+    }
+
+    /** The first failure that is blamed on the patch. It repeats. */
+    private static Finding blamed(String patched, String base, int seed) {
+        List<Bug> bugs = session(patched, base, seed, LONG, Bug::isNew).bugs();
+        assertThat(bugs).extracting(Bug::judgement).hasAtLeastOneElementOfType(Judgement.New.class);
+        Finding finding = bugs.stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
+        assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(patched)))).isEqualTo(finding);
+        return finding;
+    }
+
+    /** {@code base} may be null. */
+    private static Search.Result session(String patched, String base, int seed, int calls, Predicate<Bug> last) {
+        Search.Result result = Session.run(
+                new Campaign(UNUSED, FEATURES, seed, List.of(), null, true),
+                FakeKernel.parse(patched),
+                base == null ? null : FakeKernel.parse(base),
+                Search.Result.initial(List.of()).task(1, 2, calls),
+                new Until(last));
+        assertThat(result.errors()).isEmpty();
+        return result;
+    }
+
+    private static final class Until implements Search.Monitor {
+        private final Predicate<Bug> last;
+        private boolean enough;
+
+        Until(Predicate<Bug> last) {
+            this.last = last;
+        }
+
+        @Override
+        public void found(Bug bug) {
+            enough |= last.test(bug);
+        }
+
+        @Override
+        public boolean enough() {
+            return enough;
+        }
+
+        @Override
+        public boolean requested() {
+            return enough;
+        }
+
+        @Override
+        public void advance(long calls) {}
+    }
+}

@@ -1,0 +1,215 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.triage.Judgement.Known;
+import dev.pagetwin.checker.kernel.triage.Judgement.New;
+import dev.pagetwin.checker.kernel.triage.Judgement.Reason;
+import dev.pagetwin.checker.kernel.triage.Judgement.Rule;
+import dev.pagetwin.checker.kernel.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each rule and each reason, and beside it the nearest case in which the patch is to blame. */
+class JudgeTest {
+    static final Capabilities ALL_FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+
+    private static final Program PROGRAM = Program.parse("""
+            setup pages=4
+            mmap len=4
+            store len=4 data=7
+            mlock va=1
+            munlock va=1
+            madvise.pageout len=4 race=1 delay=5100
+            load va=2
+            madvise.guard-install va=3
+            read len=2
+            munmap len=4 fail-nth=3""");
+
+    static Runner runner(String kernel) {
+        return new Runner(FakeKernel.parse(kernel));
+    }
+
+    static Finding finding(String kernel, Program program) {
+        Failure failure = runner(kernel).check(program).failure();
+        assertThat(failure).as("the failure of " + kernel).isNotNull();
+        return new Finding(program, failure);
+    }
+
+    /** {@code base} may be null. */
+    static Judge judge(String patched, String base, Stop stop, String... baseline) {
+        List<Signature> known = Stream.of(baseline).map(Signature::parse).toList();
+        return new Judge(runner(patched), ALL_FEATURES, base == null ? null : runner(base), known, stop);
+    }
+
+    private static Judgement judgement(String patched, String base, String... baseline) {
+        return judge(patched, base, Stop.NEVER, baseline).judge(finding(patched, PROGRAM), true);
+    }
+
+    private static Rule rule(Judgement judgement) {
+        assertThat(judgement).isInstanceOf(Known.class);
+        return ((Known) judgement).rule();
+    }
+
+    private static Reason reason(Judgement judgement) {
+        assertThat(judgement).isInstanceOf(Unconfirmed.class);
+        return ((Unconfirmed) judgement).why();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SAME_ON_BASE   | lost-data on mlock, read           | lost-data on mlock, read
+            SAME_ON_BASE   | late-warning f on mlock            | late-warning f on mlock
+            SAME_ON_BASE   | leak 2 pages on mlock              | leak 3 pages on mlock
+            BASE_FAILS_TOO | warning new_name on mlock          | warning old_name on mlock
+            BASE_FAILS_TOO | lost-data on mlock, read           | wrong-data on mlock, read
+            OTHER_TIMING   | panic f on madvise.pageout race=1  | panic f on madvise.pageout race=1; shift 3
+            OTHER_TIMING   | stall f on munmap fail-nth=3       | stall f on munmap fail-nth=3; shift 2
+            OTHER_TIMING   | leak pages on munmap fail-nth=3    | leak pages on munmap fail-nth=3; shift -1
+            """)
+    void excusesABugOfTheBaseByANamedRule(Rule rule, String patched, String base) {
+        assertThat(rule(judgement(patched, base))).isEqualTo(rule);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            the base is correct       | lost-data on mlock, read                          | ''
+            the race is new           | panic f on madvise.pageout race=1                 | shift 1
+            the error path is new     | leak pages on munmap fail-nth=3                   | shift 1
+            the base leaks less       | leak 3 pages on mlock                             | leak 2 pages on mlock
+            the base leaks elsewhere  | leak pages on mlock; leak 50 pages on munlock     | leak 50 pages on munlock
+            the base leaks another    | leak pages on mlock                               | leak pins on mlock
+            the base fails later      | wrong-result on munlock; wrong-result on munmap   | wrong-result on munmap
+            the base crashes later    | lost-data on load; panic f on munmap              | panic f on munmap
+            the base lacks the call   | warning f on madvise.guard-install                | wrong-result on madvise.guard-install
+            its setting was not asked | warning f on mlock                                | warning f on setup zswap=yes, mlock
+            """)
+    void blamesThePatch(String although, String patched, String base) {
+        assertThat(judgement(patched, base)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void doesNotShrinkIntoABugOfTheBase() {
+        String base = "leak 50 pages on mmap";
+        Judgement judgement = judgement(base + "; leak pages on mlock", base);
+        assertThat(judgement).isInstanceOf(New.class);
+        assertThat(judgement.finding().failure().amount()).isEqualTo(51);
+    }
+
+    @Test
+    void aLaterFailureOfTheBaseIsNoExcuse() {
+        String patched = "lost-data on load";
+        assertThat(judge(patched, "wrong-result on munmap", Stop.NEVER).judge(finding(patched, PROGRAM), false))
+                .isInstanceOf(New.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"madvise.pageout race=1", "munmap fail-nth=3"})
+    void triesOtherTimingsOfAnEarlierProgramToo(String call) {
+        String base = "warning f on fork after " + call;
+        Program forks = Program.parse("setup; fork child=B");
+        Finding raw = new Finding(List.of(PROGRAM), forks, runner(base).run(List.of(PROGRAM), forks, false).failure());
+        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, true))).isEqualTo(Rule.OTHER_TIMING);
+        assertThat(judge(base, "shift 1", Stop.NEVER).judge(raw, true)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void baselineExcusesOnlyWhatItListsAndOnlyWithoutABase() {
+        String kernel = "lost-data on mlock, read";
+        String listed = judgement(kernel, null).finding().signature().toString();
+        assertThat(listed).isEqualTo("lost data with mlock");
+        assertThat(rule(judgement(kernel, null, listed))).isEqualTo(Rule.BASELINE);
+        assertThat(judgement(kernel, null, "lost data with madvise.guard-install")).isInstanceOf(New.class);
+        assertThat(judgement(kernel, "", listed)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void screensWithoutRunningTheKernelUnderTest() {
+        String kernel = "warning f on mlock";
+        Finding raw = finding(kernel, PROGRAM);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").screen(raw))).isEqualTo(Rule.BASELINE);
+        assertThat(rule(judge("", kernel, Stop.NEVER).screen(raw))).isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judge("", null, Stop.NEVER, "WARNING in g").screen(raw)).isNull();
+        assertThat(judge("", "", Stop.NEVER, "WARNING in f").screen(raw)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"zswap=yes", "swap=loop", "readahead=none", "mglru=yes"})
+    void triesOtherSettingsForABugThatTheBaseIsKnownToHave(String setting) {
+        String base = "warning f on setup " + setting + ", mlock";
+        assertThat(rule(judgement("warning f on mlock", base, "WARNING in f"))).isEqualTo(Rule.OTHER_SETTINGS);
+    }
+
+    @Test
+    void otherSettingsAreNoExcuseIfTheBasePassesWithAllOfThem() {
+        String patched = "wrong-result on setup swap=loop zswap=yes mglru=yes readahead=none, munlock";
+        Program program = new Program(Call.parse("setup pages=4 swap=loop zswap=yes mglru=yes readahead=none"), PROGRAM.calls());
+        assertThat(judge(patched, "", Stop.NEVER, "wrong result").judge(finding(patched, program), true))
+                .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aNewWayToACrashOfTheBaseIsUnconfirmed() {
+        String base = "warning f on fork";
+        String patched = base + "; warning f on mlock";
+        Judge judge = judge(patched, base, Stop.NEVER);
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge.judge(raw, true)).isInstanceOf(New.class);
+        assertThat(judge.screen(finding(base, Program.parse("setup; fork child=B")))).isNotNull();
+        assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_WAY_TO_KNOWN_CRASH);
+    }
+
+    @Test
+    void aLeakOnMoreErrorPathsIsUnconfirmed() {
+        String base = "leak pages on munmap fail-nth=2";
+        assertThat(reason(judgement(base + "; leak pages on munmap fail-nth=3", base)))
+                .isEqualTo(Reason.MORE_ERROR_PATHS);
+    }
+
+    @Test
+    void failuresOfDifferentOraclesCannotBeCompared() {
+        assertThat(reason(judgement("warning f on munlock", "wrong-result on munlock")))
+                .isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+    }
+
+    @Test
+    void aFailureThatDoesNotRepeatIsUnconfirmedUnlessTheBaselineListsIt() {
+        Finding raw = finding("warning f on mlock", PROGRAM);
+        assertThat(reason(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(reason(judge("", null, Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true))).isEqualTo(Rule.BASELINE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(value = {"''", "none"}, nullValues = "none")
+    void anInterruptedJudgeBlamesNobody(String base) {
+        String patched = "warning f on mlock";
+        assertThat(reason(judge(patched, base, () -> true).judge(finding(patched, PROGRAM), true)))
+                .isEqualTo(Reason.INTERRUPTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(value = {"''", "none"}, nullValues = "none")
+    void shrinksOnlyIfAskedTo(String base) {
+        String patched = "warning f on mlock";
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isEqualTo(new New(raw));
+    }
+
+    @Test
+    void aReportNamesTheRule() {
+        assertThat(Rule.OTHER_TIMING.text()).contains("timing: the base fails");
+    }
+}
