@@ -38,7 +38,7 @@ class SnapshotTest {
     private static final Program OUT_OF_MEMORY =
             Program.parse("setup pages=256 limit=32 swap=one-slot; mmap len=256; store len=256 data=1");
 
-    private static VmConfig stock() {
+    static VmConfig stock() {
         String directory = System.getProperty("pagetwin.kernel.cache", "");
         KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
         return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER)
