@@ -43,7 +43,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /** With other programs in place of the first ones. */
     Finding startingWith(Finding start) {
-        List<Program> all = Stream.concat(start.programs().stream(), programs().stream().skip(start.programs().size()))
+        List<Program> all = Stream.concat(
+                        start.programs().stream(),
+                        programs().stream().skip(start.programs().size()))
                 .toList();
         return new Finding(all.subList(0, earlier.size()), all.get(earlier.size()), failure);
     }

@@ -72,7 +72,12 @@ class BlameTest {
 
     @Provide
     Arbitrary<String> timedBugs() {
-        return bugs("in_base", "madvise.pageout race=1", "migrate race=1", "madvise.pageout fail-nth=2", "migrate fail-nth=2");
+        return bugs(
+                "in_base",
+                "madvise.pageout race=1",
+                "migrate race=1",
+                "madvise.pageout fail-nth=2",
+                "migrate fail-nth=2");
     }
 
     private static Arbitrary<String> bugs(String function, String... triggers) {
@@ -99,7 +104,8 @@ class BlameTest {
     @Property(seed = "1")
     void aPatchThatOnlyShiftsTheTimingIsNeverBlamed(
             @ForAll("timedBugs") String base, @ForAll @IntRange(min = 1, max = 3) int shift, @ForAll int seed) {
-        List<Bug> bugs = session(base + "; shift " + shift, base, seed, LONG, any -> true).bugs();
+        List<Bug> bugs = session(base + "; shift " + shift, base, seed, LONG, any -> true)
+                .bugs();
         assertThat(bugs).isNotEmpty().allMatch(Bug::known);
     }
 
@@ -136,19 +142,25 @@ class BlameTest {
         Finding finding = blamed("leak 3 pins on madvise.wipeonfork", null, 1);
         assertThat(finding.earlier()).isEmpty();
         assertThat(finding.program().calls()).hasSizeLessThanOrEqualTo(2);
-        assertThat(finding.failure()).extracting(Failure::title, Failure::amount).containsExactly("leaked pins", 3L);
+        assertThat(finding.failure())
+                .extracting(Failure::title, Failure::amount)
+                .containsExactly("leaked pins", 3L);
     }
 
     @Property(seed = "1")
     void aFailureKeepsTheEarlierProgramThatItNeeds(@ForAll("patchBugs") String bug, @ForAll int seed) {
-        assertThat(blamed(bug + " after mlock", "", seed).earlier()).singleElement().asString().contains("mlock");
+        assertThat(blamed(bug + " after mlock", "", seed).earlier())
+                .singleElement()
+                .asString()
+                .contains("mlock");
     }
 
     /** The first failure that is blamed on the patch. It repeats. */
     private static Finding blamed(String patched, String base, int seed) {
         List<Bug> bugs = session(patched, base, seed, LONG, Bug::isNew).bugs();
         assertThat(bugs).extracting(Bug::judgement).hasAtLeastOneElementOfType(Judgement.New.class);
-        Finding finding = bugs.stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
+        Finding finding =
+                bugs.stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
         assertThat(finding.repeatedOn(new Runner(FakeKernel.parse(patched)))).isEqualTo(finding);
         return finding;
     }

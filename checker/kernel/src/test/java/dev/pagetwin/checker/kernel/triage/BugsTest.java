@@ -65,7 +65,10 @@ class BugsTest implements Bugs.Listener {
         String patched = base + "; leak pins on mlock; leak committed memory on mlock";
         Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this, List.of());
         bugs.add(List.of(), runner(patched).check(LOCKS));
-        assertThat(bugs.all()).filteredOn(Bug::isNew).extracting(bug -> bug.signature().title()).containsExactly("leaked pins");
+        assertThat(bugs.all())
+                .filteredOn(Bug::isNew)
+                .extracting(bug -> bug.signature().title())
+                .containsExactly("leaked pins");
     }
 
     @Test
@@ -87,7 +90,8 @@ class BugsTest implements Bugs.Listener {
     void anUnconfirmedFailureDoesNotAbsorbANewOne() {
         Finding finding = finding("warning f on mlock", LOCKS);
         Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1);
-        Bug unconfirmed = new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1);
+        Bug unconfirmed =
+                new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1);
         assertThat(unconfirmed.covers(blamed)).isFalse();
         assertThat(unconfirmed.covers(unconfirmed)).isTrue();
         assertThat(blamed.covers(unconfirmed)).isTrue();

@@ -120,8 +120,12 @@ class JudgeTest {
     void triesOtherTimingsOfAnEarlierProgramToo(String call) {
         String base = "warning f on fork after " + call;
         Program forks = Program.parse("setup; fork child=B");
-        Finding raw = new Finding(List.of(PROGRAM), forks, runner(base).run(List.of(PROGRAM), forks, false).failure());
-        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, true))).isEqualTo(Rule.OTHER_TIMING);
+        Finding raw = new Finding(
+                List.of(PROGRAM),
+                forks,
+                runner(base).run(List.of(PROGRAM), forks, false).failure());
+        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, true)))
+                .isEqualTo(Rule.OTHER_TIMING);
         assertThat(judge(base, "shift 1", Stop.NEVER).judge(raw, true)).isInstanceOf(New.class);
     }
 
@@ -131,7 +135,8 @@ class JudgeTest {
         String listed = judgement(kernel, null).finding().signature().toString();
         assertThat(listed).isEqualTo("lost data with mlock");
         assertThat(rule(judgement(kernel, null, listed))).isEqualTo(Rule.BASELINE);
-        assertThat(judgement(kernel, null, "lost data with madvise.guard-install")).isInstanceOf(New.class);
+        assertThat(judgement(kernel, null, "lost data with madvise.guard-install"))
+                .isInstanceOf(New.class);
         assertThat(judgement(kernel, "", listed)).isInstanceOf(New.class);
     }
 
@@ -139,7 +144,8 @@ class JudgeTest {
     void screensWithoutRunningTheKernelUnderTest() {
         String kernel = "warning f on mlock";
         Finding raw = finding(kernel, PROGRAM);
-        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").screen(raw))).isEqualTo(Rule.BASELINE);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").screen(raw)))
+                .isEqualTo(Rule.BASELINE);
         assertThat(rule(judge("", kernel, Stop.NEVER).screen(raw))).isEqualTo(Rule.SAME_ON_BASE);
         assertThat(judge("", null, Stop.NEVER, "WARNING in g").screen(raw)).isNull();
         assertThat(judge("", "", Stop.NEVER, "WARNING in f").screen(raw)).isNull();
@@ -155,7 +161,8 @@ class JudgeTest {
     @Test
     void otherSettingsAreNoExcuseIfTheBasePassesWithAllOfThem() {
         String patched = "wrong-result on setup swap=loop zswap=yes mglru=yes readahead=none, munlock";
-        Program program = new Program(Call.parse("setup pages=4 swap=loop zswap=yes mglru=yes readahead=none"), PROGRAM.calls());
+        Program program =
+                new Program(Call.parse("setup pages=4 swap=loop zswap=yes mglru=yes readahead=none"), PROGRAM.calls());
         assertThat(judge(patched, "", Stop.NEVER, "wrong result").judge(finding(patched, program), true))
                 .isInstanceOf(New.class);
     }
@@ -167,7 +174,8 @@ class JudgeTest {
         Judge judge = judge(patched, base, Stop.NEVER);
         Finding raw = finding(patched, PROGRAM);
         assertThat(judge.judge(raw, true)).isInstanceOf(New.class);
-        assertThat(judge.screen(finding(base, Program.parse("setup; fork child=B")))).isNotNull();
+        assertThat(judge.screen(finding(base, Program.parse("setup; fork child=B"))))
+                .isNotNull();
         assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_WAY_TO_KNOWN_CRASH);
     }
 
@@ -187,13 +195,17 @@ class JudgeTest {
     @Test
     void aFailureThatDoesNotRepeatIsUnconfirmedUnlessTheBaselineListsIt() {
         Finding raw = finding("warning f on mlock", PROGRAM);
-        assertThat(reason(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(reason(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true)))
+                .isEqualTo(Reason.DOES_NOT_REPEAT);
         assertThat(reason(judge("", null, Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
-        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true))).isEqualTo(Rule.BASELINE);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true)))
+                .isEqualTo(Rule.BASELINE);
     }
 
     @ParameterizedTest
-    @CsvSource(value = {"''", "none"}, nullValues = "none")
+    @CsvSource(
+            value = {"''", "none"},
+            nullValues = "none")
     void anInterruptedJudgeBlamesNobody(String base) {
         String patched = "warning f on mlock";
         assertThat(reason(judge(patched, base, () -> true).judge(finding(patched, PROGRAM), true)))
@@ -201,7 +213,9 @@ class JudgeTest {
     }
 
     @ParameterizedTest
-    @CsvSource(value = {"''", "none"}, nullValues = "none")
+    @CsvSource(
+            value = {"''", "none"},
+            nullValues = "none")
     void shrinksOnlyIfAskedTo(String base) {
         String patched = "warning f on mlock";
         Finding raw = finding(patched, PROGRAM);

@@ -41,7 +41,10 @@ class ShrinkerTest {
     }
 
     private static Finding after(String kernel, List<Program> earlier, Program program) {
-        return new Finding(earlier, program, runner(kernel).check(earlier, program, Runner.LEAK_RUNS).failure());
+        return new Finding(
+                earlier,
+                program,
+                runner(kernel).check(earlier, program, Runner.LEAK_RUNS).failure());
     }
 
     @ParameterizedTest
@@ -73,8 +76,10 @@ class ShrinkerTest {
     @Test
     void dropsTheProgramsOfABatchThatFollowALeak() {
         String kernel = "leak pages on fork after mlock";
-        assertThat(shrunk(kernel, after(kernel, List.of(LOCKS, FORKS, IDLE), IDLE)).programs())
-                .containsExactly(Program.parse("setup pages=2; mmap len=2; mlock"), Program.parse("setup; fork child=B"));
+        assertThat(shrunk(kernel, after(kernel, List.of(LOCKS, FORKS, IDLE), IDLE))
+                        .programs())
+                .containsExactly(
+                        Program.parse("setup pages=2; mmap len=2; mlock"), Program.parse("setup; fork child=B"));
     }
 
     @Test
@@ -88,7 +93,8 @@ class ShrinkerTest {
     void usesNoFeatureThatTheKernelLacks() {
         String kernel = "leak pages on mlock";
         Capabilities withoutZram = JudgeTest.ALL_FEATURES.without(Feature.ZRAM, "not configured");
-        Finding shrunk = Shrinker.shrink(runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), any -> true, any -> false);
+        Finding shrunk = Shrinker.shrink(
+                runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), any -> true, any -> false);
         assertThat(shrunk.program()).isEqualTo(Program.parse("setup swap=loop; mmap; mlock"));
     }
 
@@ -105,6 +111,7 @@ class ShrinkerTest {
     @Test
     void doesNotEndAtACacheThatIsStillFilling() {
         String kernel = "cache 4 pages on mmap; leak pages on munmap";
-        assertThat(shrunk(kernel, finding(kernel, PROGRAM)).program().toString()).contains("munmap");
+        assertThat(shrunk(kernel, finding(kernel, PROGRAM)).program().toString())
+                .contains("munmap");
     }
 }

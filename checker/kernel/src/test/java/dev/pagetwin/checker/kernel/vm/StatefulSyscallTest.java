@@ -22,11 +22,11 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.AfterProperty;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.LifecycleContext;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import net.jqwik.api.lifecycle.SkipExecutionHook;
-import net.jqwik.api.lifecycle.LifecycleContext;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
@@ -127,7 +127,8 @@ class StatefulSyscallTest {
             Trace trace = vm.runTo(new Program(SETUP, calls), calls.size(), false);
             assertThat(trace.end()).as(trace.console()).isEqualTo(Trace.End.PAUSED);
             try {
-                oracle = oracle.after(step, List.of(trace.completion(calls.size()).seen()));
+                oracle = oracle.after(
+                        step, List.of(trace.completion(calls.size()).seen()));
             } catch (Violation violation) {
                 throw new AssertionError(violation.getMessage(), violation);
             }
@@ -140,7 +141,8 @@ class StatefulSyscallTest {
         public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
             PropertyExecutionResult result = property.execute();
             assertThat(result.shrunkSample()).as("shrunk sample of %s", result).isPresent();
-            ActionChain<?> shrunk = (ActionChain<?>) result.shrunkSample().orElseThrow().parameters().get(0);
+            ActionChain<?> shrunk = (ActionChain<?>)
+                    result.shrunkSample().orElseThrow().parameters().get(0);
             assertThat(shrunk.transformations())
                     .map(call -> call.split(" ")[0])
                     .containsExactlyInAnyOrder("mmap", "store", "madvise.pageout", "read");
