@@ -219,7 +219,7 @@ CASES = {
     'page-leak': Case(1, 'leaked unaccounted memory', 'diff', [drop('mm/mincore.c', 'mincore', 'free_page')]),
     'vma-leak': Case(1, 'leaked vm_area_struct', 'diff', [drop('mm/vma.c', '__split_vma', 'vm_area_free')]),
     # Released kernels leak this counter too. The case also applies to Linux 7.
-    'commit-leak': Case(1, 'leaked committed memory', 'diff', [edit('mm/mprotect.c', 'mprotect_fixup', r'vm_unacct_memory\(nrpages\)', 'barrier()')]),
+    'commit-leak': Case(1, 'leaked committed memory', 'diff', [[('mm/mprotect.c', lambda text: text.replace('vm_unacct_memory(nrpages)', 'barrier()'))]]),
     'smart-scan': Case(0, 'lines? ran', 'diff', [edit('mm/ksm.c', 'should_skip_rmap_item', r'ksm_pages_skipped\+\+;', r'\g<0>\n\tcpu_relax();')]),
     'kmem': Case(0, 'lines? ran', 'diff', [first('mm/memcontrol.c', '__memcg_kmem_charge_page', 'cpu_relax();')]),
     'global-reclaim': Case(0, 'lines? ran', 'diff', [GLOBAL_RECLAIM]),
