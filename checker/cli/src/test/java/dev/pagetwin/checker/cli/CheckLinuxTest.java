@@ -76,7 +76,7 @@ class CheckLinuxTest {
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
-                .contains("known WARNING in old_bug (same_on_base)")
+                .contains("known WARNING in old_bug (same-on-base)")
                 .endsWith("PASS: no new failure; 1 of 1 changed line ran");
     }
 

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import java.util.ArrayList;
-import java.util.Collections;
-
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -12,7 +9,9 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

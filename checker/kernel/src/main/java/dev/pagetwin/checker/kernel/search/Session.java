@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.triage.Finding;
-import java.util.function.Supplier;
-
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -10,6 +7,7 @@ import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Vm;
@@ -19,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

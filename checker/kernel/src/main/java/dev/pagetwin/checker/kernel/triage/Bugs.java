@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import java.util.function.Supplier;
-
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

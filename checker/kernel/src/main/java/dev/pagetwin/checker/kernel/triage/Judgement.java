@@ -36,9 +36,14 @@ public sealed interface Judgement {
             this.text = text;
         }
 
+        /** Such as {@code same-on-base}. */
+        public String id() {
+            return Output.lower(this).replace('_', '-');
+        }
+
         /** The name and the meaning. */
         public String text() {
-            return Output.lower(this) + ": " + text;
+            return id() + ": " + text;
         }
     }
 

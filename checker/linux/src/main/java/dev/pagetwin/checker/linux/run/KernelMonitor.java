@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.triage.Judgement;
-import java.util.function.Supplier;
-
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.target.RunContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +14,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Connects a kernel search to the clock, the progress line and the output directory. */
 final class KernelMonitor implements Search.Monitor {

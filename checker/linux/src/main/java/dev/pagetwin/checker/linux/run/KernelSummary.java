@@ -199,7 +199,7 @@ final class KernelSummary {
             }
         }
         titles.forEach((rule, some) -> {
-            brief.add("known", Phrases.first(KNOWN_SHOWN, List.copyOf(some)) + " (" + Output.lower(rule) + ")");
+            brief.add("known", Phrases.first(KNOWN_SHOWN, List.copyOf(some)) + " (" + rule.id() + ")");
             detail("known", String.join(", ", some) + " (" + rule.text() + ")");
         });
     }
