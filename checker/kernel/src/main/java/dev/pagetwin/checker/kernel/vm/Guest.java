@@ -10,6 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -19,6 +22,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The plugin ends QEMU when its pipe closes, so no guest outlives this process, however that ends.
  */
 final class Guest implements AutoCloseable {
+    /**
+     * Starts every QEMU, and never ends. The sandbox dies with the thread that started it, not with the process, and a
+     * {@link VmPool} keeps a VM longer than the thread of a search lives.
+     */
+    private static final Executor STARTER = Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "qemu-starter");
+        thread.setDaemon(true);
+        return thread;
+    });
+
     /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
     private static final Duration SILENCE = Duration.ofMinutes(5);
 
@@ -45,14 +58,27 @@ final class Guest implements AutoCloseable {
 
     /** Boots until the executor is ready, or the kernel has failed: see {@link #bootTrace()}. */
     static Guest boot(VmConfig config) {
-        Guest guest;
-        try {
-            guest = new Guest(config.host().sandbox(), new ProcessBuilder(config.confinedCommand()).start());
-        } catch (IOException e) {
-            throw new GuestException(config.host().qemu() + ": cannot be started, " + e.getMessage());
-        }
+        Guest guest = new Guest(config.host().sandbox(), start(config));
         guest.exchange(Protocol.boot(config.marks(), config.settings()), guest.boot);
         return guest;
+    }
+
+    private static Process start(VmConfig config) {
+        ProcessBuilder builder = new ProcessBuilder(config.confinedCommand());
+        CompletableFuture<Process> started = new CompletableFuture<>();
+        STARTER.execute(() -> {
+            try {
+                started.complete(builder.start());
+            } catch (IOException | RuntimeException e) {
+                started.completeExceptionally(e);
+            }
+        });
+        try {
+            return started.join();
+        } catch (CompletionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            throw new GuestException(config.host().qemu() + ": cannot be started, " + cause.getMessage());
+        }
     }
 
     Trace bootTrace() {

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,17 @@ class SnapshotTest {
                     Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
         }
         return all;
+    }
+
+    @Test
+    void aVmOutlivesTheThreadThatBootedIt() throws InterruptedException {
+        AtomicReference<Vm> booted = new AtomicReference<>();
+        Thread thread = new Thread(() -> booted.set(QemuVm.boot(stock())));
+        thread.start();
+        thread.join();
+        try (Vm vm = booted.get()) {
+            assertThat(vm.run(RACE, false).completion(RACE.calls().size())).isNotNull();
+        }
     }
 
     @ParameterizedTest
