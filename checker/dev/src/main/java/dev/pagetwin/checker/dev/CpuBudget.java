@@ -19,7 +19,7 @@ class CpuBudget implements Search.Monitor {
     private final double start = used();
     private final double seconds;
     private final Stop stop;
-    private double spent;
+    private volatile double spent;
     private long unread;
 
     CpuBudget(double seconds, Stop stop) {
@@ -37,7 +37,7 @@ class CpuBudget implements Search.Monitor {
                     .sum();
             return ticks / TICKS_PER_SECOND
                     + ProcessHandle.current()
-                                    .children()
+                                    .descendants()
                                     .mapToLong(guest -> guest.info()
                                             .totalCpuDuration()
                                             .orElse(Duration.ZERO)
@@ -65,7 +65,7 @@ class CpuBudget implements Search.Monitor {
     }
 
     @Override
-    public void advance(long calls) {
+    public synchronized void advance(long calls) {
         unread += calls;
         if (unread >= CALLS_PER_READING) {
             unread = 0;
