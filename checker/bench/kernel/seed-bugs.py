@@ -2,12 +2,17 @@
 """seed-bugs.py TREE: seeds bugs into a copy of Linux 6.12, and prints their numbers and names.
 
 One build has them all; the boot parameter seeded_bug=LIST turns some on. Files are replaced, so TREE may be made of hard links.
+seed-bugs.py --diff TREE NUMBER...: leaves TREE as it is, and prints a patch that seeds only those bugs.
 """
+import difflib
 import pathlib
 import re
 import sys
+import tempfile
 
 import switches
+
+HOME = 'arch/arm64/mm/mteswap.c'  # Of the bitmap that bug 2 needs.
 
 
 def skip(call):
@@ -21,6 +26,14 @@ def instead(expression, other):
 
 def after(call, statement):
     return rf'{call}[^;]*;', rf'\g<0> if (BUG_IS_ON) {statement};'
+
+
+def beside_another_fault(statement):
+    """A fault in an MTE mapping runs this if another one is under way. The statement may set `result`."""
+    return 'mm/memory.c', 'handle_mm_fault', *instead(r'__handle_mm_fault\([^)]*\)', (
+        '{ static atomic_t faults; int mte = !!(vma->vm_flags & VM_MTE); vm_fault_t result = 0; '
+        f'if (atomic_add_return(mte, &faults) > 1 && mte) {statement}; '
+        r'result = result ?: \g<0>; atomic_sub(mte, &faults); result; }'))
 
 
 # A name, then for each change its file, its function, a pattern and the replacement of the pattern's first match.
@@ -76,6 +89,21 @@ BUGS = [
     ('page_vma_mapped_walk ends early',
      ('mm/page_vma_mapped.c', 'page_vma_mapped_walk', r'if \(\S+ & PVMW_MIGRATION\)', r'if (BUG_IS_ON) \g<0> return not_found(pvmw); \g<0>')),
     ('madvise_free_pte_range skips a check', ('mm/madvise.c', 'madvise_free_pte_range', *instead(r'folio_test_ksm\(\w+\)', '0'))),
+    # From 33 on: bugs for repeat.py. It leaves out 39, which stops the boot, and 41, which changes no data.
+    ('mincore leaks its buffer', ('mm/mincore.c', 'mincore', *skip('free_page'))),
+    ('munmap leaks committed memory', ('mm/vma.c', 'vms_complete_munmap_vmas', *skip('vm_unacct_memory'))),
+    ('all saved tags leak', ('arch/arm64/mm/mteswap.c', 'mte_invalidate_tags', *skip('mte_free_tag_storage'))),
+    ('mprotect warns of a swap entry',
+     ('mm/mprotect.c', 'change_pte_range', *after('swp_entry_t entry', 'WARN_ON(!non_swap_entry(entry))'))),
+    ('swap-out saves no tags', ('arch/arm64/mm/mteswap.c', 'mte_save_tags', r'\{', '{ if (BUG_IS_ON) return 0;')),
+    ('copy_highpage copies no tags', ('arch/arm64/mm/copypage.c', 'copy_highpage', *skip('mte_copy_page_tags'))),
+    ('copy_highpage clears the copy', ('arch/arm64/mm/copypage.c', 'copy_highpage', *after(r'copy_page\(', 'clear_page(kto)'))),
+    ('swap-out takes every page for zeros', ('mm/page_io.c', 'is_folio_zero_filled', r'\{', '{ if (BUG_IS_ON) return true;')),
+    ('mincore counts every unmapped page as resident',
+     ('mm/mincore.c', '__mincore_unmapped_range', *instead(r'(?<=\] = )0', '1'))),
+    ('race: the second of two faults gets SIGBUS', beside_another_fault('result = VM_FAULT_SIGBUS')),
+    ('race: the second of two faults zaps its page',
+     beside_another_fault('zap_page_range_single(vma, address & PAGE_MASK, PAGE_SIZE, NULL)')),
 ]
 
 
@@ -90,11 +118,32 @@ def seed(path, function, pattern, replacement, number):
     switches.write(path, switches.declared('extern unsigned long seeded_zapped[]; ' + text) if path.suffix == '.c' else text)
 
 
-tree = pathlib.Path(sys.argv[1])
-for number, (name, *changes) in enumerate(BUGS, 1):
-    for file, *change in changes:
-        seed(tree / file, *change, number)
-    print(number, name)
-home = tree / 'arch/arm64/mm/mteswap.c'
-switches.write(home, home.read_text() + 'unsigned long seeded_zapped[1024];\n')
-switches.add_parameter(tree)
+def seed_all(tree, numbers):
+    for number in numbers:
+        for file, *change in BUGS[number - 1][1:]:
+            seed(tree / file, *change, number)
+    switches.write(tree / HOME, (tree / HOME).read_text() + 'unsigned long seeded_zapped[1024];\n')
+    switches.add_parameter(tree)
+
+
+def print_diff(tree, numbers):
+    files = {HOME, 'mm/Makefile'} | {change[0] for number in numbers for change in BUGS[number - 1][1:]}
+    old = {file: (tree / file).read_text() for file in files}
+    with tempfile.TemporaryDirectory() as directory:
+        copy = pathlib.Path(directory)
+        for file, text in old.items():
+            (copy / file).parent.mkdir(parents=True, exist_ok=True)
+            (copy / file).write_text(text)
+        seed_all(copy, numbers)
+        for file in sorted(files | {'mm/seeded.c'}):
+            sys.stdout.writelines(difflib.unified_diff(
+                old.get(file, '').splitlines(True), (copy / file).read_text().splitlines(True),
+                f'a/{file}' if file in old else '/dev/null', f'b/{file}'))
+
+
+if sys.argv[1] == '--diff':
+    print_diff(pathlib.Path(sys.argv[2]), [int(number) for number in sys.argv[3:]])
+else:
+    seed_all(pathlib.Path(sys.argv[1]), range(1, len(BUGS) + 1))
+    for number, (name, *_) in enumerate(BUGS, 1):
+        print(number, name)

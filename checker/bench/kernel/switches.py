@@ -12,6 +12,7 @@ DECLARATION = ('extern unsigned long seeded_bugs[]; static inline __attribute__(
 
 PARAMETER = f'''#include <linux/bitmap.h>
 #include <linux/init.h>
+#include <linux/panic.h>
 DECLARE_BITMAP(seeded_bugs, {LIMIT} + 1);
 static int __init parse_seeded_bugs(char *list)
 {{
@@ -45,4 +46,4 @@ def add_parameter(tree):
 
 def find_function(text, name):
     """The match of the first definition in C or assembly, from the line with its name to its end, or None."""
-    return re.search(rf'(?ms)^((\w[^\n]*)?\b{name}\([^;{{]*\{{.*?^}}|SYM_FUNC_START\({name}\).*?SYM_FUNC_END)', text)
+    return re.search(rf'(?ms)^((\w[^\n]*)?(\b{name}\(|DEFINE\d\({name},)[^;{{]*\{{.*?^}}|SYM_FUNC_START\({name}\).*?SYM_FUNC_END)', text)

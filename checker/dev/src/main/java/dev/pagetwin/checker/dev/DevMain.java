@@ -14,6 +14,7 @@ public final class DevMain {
             LargeCommand.class,
             InjectCommand.class,
             SwitchesCommand.class,
+            CollectCommand.class,
             CoverageCommand.class,
             SourcesCommand.class,
             ManCommand.class);

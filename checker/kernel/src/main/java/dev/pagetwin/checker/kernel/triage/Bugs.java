@@ -26,6 +26,9 @@ public final class Bugs {
             return true;
         }
 
+        /** A program has failed, and not as a known bug does. Nothing has confirmed it yet. */
+        default void hit(Finding raw) {}
+
         /** Saves a failure before it is shrunk, and returns the action that discards it if it is nothing new. */
         default Runnable save(Finding finding) {
             return () -> {};
@@ -86,6 +89,7 @@ public final class Bugs {
             // Its program is not shrunk, so its traits mean nothing.
             return merged(new Bug(Signature.of(raw.failure()), known, 1));
         }
+        listener.hit(raw);
         List<Bug> alike = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
                 .toList();
