@@ -232,12 +232,28 @@ class CommandsTest {
     }
 
     @Test
+    void replayOnTheModelSkipsProgramsOfSystemCalls() {
+        Ran ran = Ran.of("replay", "counterexamples/syscalls", "unuse-forgets-restore");
+        assertThat(ran.out()).contains("SKIP: a program of system calls needs --kernel or --linux", "1 REPRODUCED");
+        assertThat(ran.code()).isEqualTo(ExitCode.PASS);
+        assertThat(Ran.of("replay", "counterexamples/syscalls").code()).isEqualTo(ExitCode.INCONCLUSIVE);
+    }
+
+    @Test
     void showFitsItsWidth() throws IOException {
         for (Path file : CexFiles.files(List.of(Counterexamples.directory()))) {
             Ran ran = Ran.of("show", file);
             assertThat(ran.code()).as("%s", file).isEqualTo(ExitCode.PASS);
-            assertThat(ran.out().lines()).as("%s", file).allMatch(line -> line.length() <= Wrap.WIDTH);
-            assertThat(ran.out()).contains("Steps", "State changes").doesNotContain("\u001b", "On replay, ");
+            // The replay command is not wrapped, as it has to survive copying.
+            assertThat(ran.out().lines())
+                    .as("%s", file)
+                    .allMatch(line -> line.length() <= Wrap.WIDTH || line.startsWith("  pagetwin replay --kernel "));
+            assertThat(ran.out())
+                    .contains(
+                            file.getParent().endsWith("syscalls")
+                                    ? List.of("Legend:")
+                                    : List.of("Steps", "State changes"))
+                    .doesNotContain("\u001b", "On replay, ");
             assertThat(JsonParser.parseString(Ran.of("show", file, "--json").out())
                             .isJsonObject())
                     .isTrue();

@@ -137,7 +137,12 @@ final class OracleCommand extends Command {
             if (!chosen.isEmpty() && !chosen.contains(name.replace(Counterexamples.ENDING, ""))) {
                 continue;
             }
-            Counterexample cex = CexFiles.read(file).counterexample();
+            CexFiles.Input input = CexFiles.input(file);
+            if (input.kernel() != null) {
+                // A program of system calls belongs to no seeded bug of the model.
+                continue;
+            }
+            Counterexample cex = input.steps().counterexample();
             String id = cex.bug();
             SeededBug bug = id == null ? null : SeededBugs.named(id);
             if (bug != null) {

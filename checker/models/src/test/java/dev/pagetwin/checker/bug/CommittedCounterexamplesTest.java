@@ -24,7 +24,9 @@ class CommittedCounterexamplesTest {
     void everyBugHasAFileAndEveryFileABug() throws IOException {
         Path directory = Counterexamples.directory();
         try (Stream<Path> tree = Files.walk(directory)) {
-            Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.ENDING));
+            Stream<Path> files = tree.filter(file -> file.toString().endsWith(Counterexamples.ENDING))
+                    // KernelCexTest checks these.
+                    .filter(file -> !file.startsWith(directory.resolve("syscalls")));
             assertThat(files)
                     .containsExactlyInAnyOrderElementsOf(
                             SeededBugs.ALL.stream().map(SeededBug::file).toList());

@@ -142,6 +142,8 @@ public final class CheckText {
                         ? "SKIP: " + skipped
                         : replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
                                 + Phrases.count(replayed.files(), "counterexample"));
+        replayed.skips()
+                .forEach((reason, count) -> say("skipped", Phrases.count(count, "counterexample") + ": " + reason));
     }
 
     private void say(String heading, List<String> what) {

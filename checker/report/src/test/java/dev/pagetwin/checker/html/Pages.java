@@ -41,6 +41,7 @@ public final class Pages {
         List<Counterexample> all = new ArrayList<>();
         try (Stream<Path> files = Files.walk(COMMITTED)) {
             for (Path file : files.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
+                    .filter(f -> !f.startsWith(COMMITTED.resolve("syscalls")))
                     .sorted()
                     .toList()) {
                 all.add(Counterexamples.load(file));

@@ -55,7 +55,11 @@ final class Replays {
 
     private TestResult one(Path path) {
         try {
-            CexFile file = CexFiles.read(path);
+            CexFiles.Input input = CexFiles.input(path);
+            if (input.kernel() != null) {
+                return TestResult.of(input.name(), Verdict.SKIP, "a program of system calls needs --kernel or --linux");
+            }
+            CexFile file = input.steps();
             CexFiles.check(file, ReplayCost.tooLongToReplay(file.counterexample()));
             if (target == null) {
                 return onSeededBug(file);

@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class KernelMail {
     private static final Pattern FIRST = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
     private static final Pattern START = Pattern.compile(
-            "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|value)  .*| *setup\\b.*| *\\d+  .*");
+            "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
 
     private KernelMail() {}
 

@@ -3,12 +3,17 @@ package dev.pagetwin.checker.kernel.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,6 +48,19 @@ class KernelCexTest {
                     null,
                     kind == Failure.Kind.LEAK ? 4 : 0));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
+            assertThat(find("Hello,\n" + cex.print())).isEqualTo(cex);
+        }
+    }
+
+    @Test
+    void committedFilesAreCanonicalAndHarmless() throws IOException {
+        List<Path> files = Directories.files(Counterexamples.directory().resolve("syscalls"));
+        assertThat(files).isNotEmpty();
+        for (Path file : files) {
+            String text = Files.readString(file);
+            KernelCex cex = KernelCex.parse(file.toString(), text);
+            assertThat(cex.print()).isEqualTo(text);
+            assertThat(cex.finding().failure().sensitive()).as("%s", file).isFalse();
         }
     }
 
