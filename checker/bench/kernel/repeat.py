@@ -32,18 +32,17 @@ def pagetwin(*words, codes=(0,)):
     done = subprocess.run([*COMMAND, *words], capture_output=True, text=True, check=False)
     if done.returncode not in codes:
         sys.exit(f'{done.stdout}{done.stderr}repeat.py: {words[0]} gave exit code {done.returncode}')
-    sys.stderr.writelines(line for line in done.stderr.splitlines(True) if not re.match(r'\w+: \d+%', line))
+    sys.stderr.writelines(line for line in done.stderr.splitlines(True) if not re.match(r'\w+: \d+(%| s,)', line))
     return done.stdout
 
 
 def build(tree):
-    """Returns the image. The cache describes it by the path of its patch, so that path is the same in each run."""
-    patch = CACHE / 'repeat.patch'
-    CACHE.mkdir(parents=True, exist_ok=True)
-    patch.write_bytes(subprocess.check_output([sys.executable, '-B', HERE / 'seed-bugs.py', '--diff', tree, *BUILT]))
-    pagetwin('replay', '--linux', tree, '--patch', patch, '--fail-under', '0', HERE.parents[2] / 'counterexamples/syscalls')
-    described = [file for file in CACHE.glob('builds/kernels/*/description') if str(patch) in file.read_text()]
-    return max(described, key=os.path.getmtime).with_name('Image')
+    """Returns the image: the newest in the cache that has the switches."""
+    with tempfile.NamedTemporaryFile(suffix='.patch') as patch:
+        subprocess.run([sys.executable, '-B', HERE / 'seed-bugs.py', '--diff', tree, *BUILT], stdout=patch, check=True)
+        pagetwin('replay', '--linux', tree, '--patch', patch.name, '--fail-under', '0', HERE.parents[2] / 'counterexamples/syscalls')
+    seeded = [file for file in CACHE.glob('builds/kernels/*/inputs') if 'mm/seeded.c' in file.read_text()]
+    return max(seeded, key=os.path.getmtime).with_name('Image')
 
 
 def alike(test, text, failure):
