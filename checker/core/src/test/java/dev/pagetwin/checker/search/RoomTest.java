@@ -15,8 +15,8 @@ import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Mm;
 import java.util.function.Predicate;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Small presets can expose bugs between adjacent pages: a call that fails half-way, and two sets of saved tags at once.
@@ -56,15 +56,15 @@ class RoomTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"fork", "mremap"})
-    void aCallThatGoesEntryByEntryFailsHalfWayWhileAPageIsAway(String path) {
+    @CsvSource({"fork, fork.copy-pte", "mremap, mremap.move-pte"})
+    void aCallThatGoesPteByPteFailsHalfWayWhileAPageIsInSwap(String path, String step) {
         Predicate<Preset> has = preset -> preset.bounds().vas() > 1
                 && !preset.frozen().contains(path)
                 && (Preset.CORE.contains(path) || preset.paths().contains(path));
         assertThat(happens(
                         has,
                         (before, op, outcome) -> outcome.result() instanceof Result.Failed
-                                && Ops.kindOf(op).name().equals(path + ".entry")
+                                && Ops.kindOf(op).name().equals(step)
                                 && before.slots().any(slot -> slot.state() == SlotState.IN_USE)
                                 && before.mms().any(RoomTest::isHalfWay)))
                 .isTrue();

@@ -1,2 +1,2 @@
-/** The maintainers' tools under {@code pagetwin dev}. */
+/** The maintainers' tools of {@code pagetwin-dev}. */
 package dev.pagetwin.checker.dev;
