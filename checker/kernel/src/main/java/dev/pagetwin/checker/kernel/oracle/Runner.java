@@ -34,7 +34,8 @@ public final class Runner implements AutoCloseable {
     /** Enough to pick a suspect, or while shrinking. */
     public static final int FEW_LEAK_RUNS = 2;
 
-    private static final int SCREENING_RUNS = 3;
+    /** One more run of a batch is much cheaper than a needless search for its culprit. */
+    private static final int BATCH_RUNS = 5;
 
     /** What a reading of the gauges and the start of a program cost, in calls. */
     private static final int READING_COST = 30;
@@ -228,13 +229,14 @@ public final class Runner implements AutoCloseable {
 
     /** What programs have added to the gauges, when they have just run from the initial state. It picks suspects. */
     public Reading growthNow(List<Program> programs) {
-        return growth(programs, SCREENING_RUNS, Gauge::holdsCaches);
+        return growth(programs, BATCH_RUNS, Gauge::holdsCaches);
     }
 
-    /** The same for programs that have yet to run. */
-    public Reading growthOf(List<Program> programs) {
+    /** The same for programs that have yet to run. A {@code part} of a batch that has leaked is repeated less. */
+    public Reading growthOf(List<Program> programs, boolean part) {
+ int runs = part ? FEW_LEAK_RUNS : BATCH_RUNS;
         Reading crashed = start(programs);
-        return crashed == null ? growthNow(programs) : crashed;
+        return crashed == null ? growth(programs, runs, Gauge::holdsCaches) : crashed;
     }
 
     /** Repeats the programs for as long as a {@code doubted} gauge has grown in every run, and keeps the least growth. */

@@ -134,7 +134,7 @@ public final class Session implements Programs.Tester {
             triage(programs.subList(0, i), outcomes.get(i));
         }
         if (!sound.isEmpty() && !monitor.requested()) {
-            growth = growth == null ? runner.growthOf(sound) : growth;
+            growth = growth == null ? runner.growthOf(sound, false) : growth;
             statistics.add(growth.usage());
             locate(sound, growth);
         }
@@ -160,10 +160,10 @@ public final class Session implements Programs.Tester {
             List<Program> first = suspects(programs, gauges.keySet());
             List<Program> second = new ArrayList<>(programs);
             first.forEach(second::remove);
-            Runner.Reading part = runner.growthOf(first);
+            Runner.Reading part = runner.growthOf(first, true);
             boolean explained = growth.crash() == null ? part.usage().gauges().equals(gauges) : part.crash() != null;
             boolean inFirst = locate(first, part);
-            if (explained || locate(second, runner.growthOf(second)) || inFirst) {
+            if (explained || locate(second, runner.growthOf(second, true)) || inFirst) {
                 return true;
             }
         }

@@ -84,6 +84,9 @@ public final class Bugs {
 
     /** Adds a failure, and returns its bug. Null if it was only a cache that filled. */
     public @Nullable Bug add(Finding raw) {
+        if (judge.isCache(raw)) {
+            return null;
+        }
         Judgement.Known known = judge.screen(raw);
         if (known != null) {
             // Its program is not shrunk, so its traits mean nothing.
@@ -96,9 +99,6 @@ public final class Bugs {
         int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
         if (alike.stream().mapToInt(Bug::count).sum() >= shrinks) {
             return seenAgain(alike.get(0));
-        }
-        if (judge.isCache(raw)) {
-            return null;
         }
         Runnable discard = listener.save(raw);
         Judgement judgement = listener.during(() -> judge.judge(raw, listener.shrinks()));

@@ -195,8 +195,9 @@ class JudgeTest {
     @Test
     void aFailureThatDoesNotRepeatIsUnconfirmedUnlessTheBaselineListsIt() {
         Finding raw = finding("warning f on mlock", PROGRAM);
-        assertThat(reason(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true)))
-                .isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(reason(judge("", "", Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true)))
+                .isEqualTo(Rule.KNOWN_AND_UNREPEATABLE);
         assertThat(reason(judge("", null, Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
         assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true)))
                 .isEqualTo(Rule.BASELINE);
