@@ -49,8 +49,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
     }
 
     /** A missing feature that a call needs, or null. */
-    @Nullable
-    public Feature lacks(Call setup, Call call) {
+    public @Nullable Feature lacks(Call setup, Call call) {
         Feature.Use use = new Feature.Use(setup, call, pmdOrder());
         for (Feature feature : missing.keySet()) {
             if (feature.neededBy(use)) {

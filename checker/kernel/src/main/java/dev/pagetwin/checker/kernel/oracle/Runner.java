@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -128,8 +127,9 @@ public final class Runner implements AutoCloseable {
         Vm vm = vms.remove(key);
         if (vm == null) {
             if (vms.size() == MAX_VMS) {
-                Call oldest = vms.keySet().iterator().next();
-                image.release(oldest, Objects.requireNonNull(vms.remove(oldest)));
+                Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
+                image.release(oldest.getKey(), oldest.getValue());
+                vms.remove(oldest.getKey());
             }
             vm = image.boot(key);
             coverage.or(vm.bootTrace().coverage());
@@ -234,7 +234,7 @@ public final class Runner implements AutoCloseable {
 
     /** The same for programs that have yet to run. A {@code part} of a batch that has leaked is repeated less. */
     public Reading growthOf(List<Program> programs, boolean part) {
- int runs = part ? FEW_LEAK_RUNS : BATCH_RUNS;
+        int runs = part ? FEW_LEAK_RUNS : BATCH_RUNS;
         Reading crashed = start(programs);
         return crashed == null ? growth(programs, runs, Gauge::holdsCaches) : crashed;
     }

@@ -16,7 +16,6 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -157,7 +156,7 @@ public final class Session implements Programs.Tester {
         }
         int last = programs.size() - 1;
         if (last > 0) {
-            List<Program> first = suspects(programs, gauges.keySet());
+            List<Program> first = suspects(programs, gauges);
             List<Program> second = new ArrayList<>(programs);
             first.forEach(second::remove);
             Runner.Reading part = runner.growthOf(first, true);
@@ -177,8 +176,8 @@ public final class Session implements Programs.Tester {
     }
 
     /** The part to try first. Most leaks of released kernels are on error paths or in hugetlb. */
-    private static List<Program> suspects(List<Program> programs, Set<String> gauges) {
-        boolean hugetlb = gauges.stream().anyMatch(gauge -> gauge.contains("hugetlb"));
+    private static List<Program> suspects(List<Program> programs, Map<String, Long> growth) {
+        boolean hugetlb = growth.keySet().stream().anyMatch(gauge -> gauge.contains("hugetlb"));
         List<Program> likely = programs.stream()
                 .filter(program -> program.uses(hugetlb ? Arg.HUGETLB : Arg.FAIL_NTH))
                 .toList();

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.checker.kernel.observe.Gauge;
-
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Probe;
@@ -66,7 +65,9 @@ public final class Judge {
 
     /** Whether a gauge that grew in a few runs stops growing in more. That is a cache, and no failure. */
     public boolean isCache(Finding raw) {
-        return raw.failure().kind() == Failure.Kind.LEAK && Gauge.holdsCaches(raw.failure().subject()) && raw.repeatedOn(tested) == null;
+        return raw.failure().kind() == Failure.Kind.LEAK
+                && Gauge.holdsCaches(raw.failure().subject())
+                && raw.repeatedOn(tested) == null;
     }
 
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
@@ -168,9 +169,9 @@ public final class Judge {
         // A small device is soon half full, and the kernel then frees slots early.
         Stream<Call> devices = Arg.SWAP.words().stream().map(device -> setup.with(Arg.SWAP, device));
         Stream<Call> others = Stream.of(
-                        setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)),
-                        setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"),
-                        setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
+                setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)),
+                setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"),
+                setup.with(Arg.MGLRU, !setup.has(Arg.MGLRU)));
         return Stream.concat(others, devices)
                 .map(other -> new Program(other, finding.program().calls()))
                 .filter(program -> kernel.lacks(program) == null && program.equals(program.defined()))

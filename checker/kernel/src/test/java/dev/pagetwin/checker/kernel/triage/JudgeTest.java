@@ -152,7 +152,7 @@ class JudgeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"zswap=yes", "swap=loop", "readahead=none", "mglru=yes"})
+    @CsvSource({"zswap=yes", "swap=loop", "swap=tiny", "readahead=none", "mglru=yes"})
     void triesOtherSettingsForABugThatTheBaseIsKnownToHave(String setting) {
         String base = "warning f on setup " + setting + ", mlock";
         assertThat(rule(judgement("warning f on mlock", base, "WARNING in f"))).isEqualTo(Rule.OTHER_SETTINGS);
