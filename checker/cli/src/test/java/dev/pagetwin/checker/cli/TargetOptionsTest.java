@@ -107,7 +107,8 @@ class TargetOptionsTest {
     void checkSaysWhyFilesWereSkipped() {
         assertThat(Ran.of("check", "--design", OwnDesign.class.getName(), "--steps", 1)
                         .words())
-                .containsPattern("replayed, 0 failed, (\\d+) skipped \\(\\1: the steps need a swap profile");
+                .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile")
+                .containsPattern("\\(\\d+: a program of system calls needs --kernel or --linux\\)");
     }
 
     @Test
