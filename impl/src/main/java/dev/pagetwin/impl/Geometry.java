@@ -91,14 +91,9 @@ public record Geometry(
         this(mms, vas, frames, slots, granules, offsets, order, devices, cont, List.of());
     }
 
-    /** A geometry without contpte. */
-    public Geometry(int mms, int vas, int frames, int slots, int granules, int offsets, int order, int devices) {
-        this(mms, vas, frames, slots, granules, offsets, order, devices, 1);
-    }
-
-    /** A geometry with one swap device. */
+    /** A geometry with one swap device, without contpte. */
     public Geometry(int mms, int vas, int frames, int slots, int granules, int offsets, int order) {
-        this(mms, vas, frames, slots, granules, offsets, order, 1);
+        this(mms, vas, frames, slots, granules, offsets, order, 1, 1);
     }
 
     /** A geometry without shmem or large folios. */

@@ -83,34 +83,9 @@ public final class KernelView {
         return PteCodec.isPresent(k.mms.pte(mm, va));
     }
 
-    /** Whether the PTE is fault-on-access until its page has tag storage. */
-    public boolean pteWaits(int mm, @VpnNo int va) {
-        return PteCodec.isWaiting(k.mms.pte(mm, va));
-    }
-
     /** Whether the PTE is a swap entry. */
     public boolean pteSwap(int mm, @VpnNo int va) {
         return PteCodec.isSwap(k.mms.pte(mm, va));
-    }
-
-    /** Whether the PTE is a migration entry. */
-    public boolean pteMigration(int mm, @VpnNo int va) {
-        return PteCodec.isMigration(k.mms.pte(mm, va));
-    }
-
-    /** The page of a migration entry. */
-    public @PfnNo int pteMigrationPfn(int mm, @VpnNo int va) {
-        return PteCodec.migrationPfn(k.mms.pte(mm, va));
-    }
-
-    /** Whether a migration entry may be remapped writable. */
-    public boolean pteMigrationWritable(int mm, @VpnNo int va) {
-        return PteCodec.migrationWritable(k.mms.pte(mm, va));
-    }
-
-    /** Whether the PTE that a migration entry replaces was dirty. */
-    public boolean pteMigrationDirty(int mm, @VpnNo int va) {
-        return PteCodec.migrationDirty(k.mms.pte(mm, va));
     }
 
     public @PfnNo int ptePfn(int mm, @VpnNo int va) {
@@ -130,10 +105,6 @@ public final class KernelView {
     /** The raw PTE as hardware reads it. Unlike {@link #pte}, does not gather bits from its contpte block. */
     public long rawPte(int mm, @VpnNo int va) {
         return k.mms.tables().words()[mm * k.geometry.vas() + va];
-    }
-
-    public boolean pteYoung(int mm, @VpnNo int va) {
-        return PteCodec.isYoung(k.mms.pte(mm, va));
     }
 
     public boolean pteDirty(int mm, @VpnNo int va) {

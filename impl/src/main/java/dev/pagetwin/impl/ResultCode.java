@@ -33,10 +33,6 @@ public final class ResultCode {
         return pack(FAILED, errno.ordinal());
     }
 
-    public static boolean isOk(long outcome) {
-        return outcome == OK;
-    }
-
     public static boolean isValue(long outcome) {
         return kind(outcome) == VALUE;
     }

@@ -7,6 +7,7 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.TagState;
@@ -152,7 +153,7 @@ class KernelTest {
     private static void seenInEntries(KernelView view, Set<String> seen) {
         for (int mm = 0; mm < STORAGE.mms(); mm++) {
             for (int va = 0; va < STORAGE.vas() && view.alive(mm); va++) {
-                seen.add(view.pteWaits(mm, va) ? "an entry that waits" : "");
+                seen.add(PteCodec.isWaiting(view.pte(mm, va)) ? "an entry that waits" : "");
                 seen.add(view.callKind(mm) == CallKind.RESERVING ? "a claim in flight" : "");
             }
         }

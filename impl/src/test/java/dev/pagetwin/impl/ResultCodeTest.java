@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 class ResultCodeTest {
     @Test
     void okIsNothingElse() {
-        assertThat(ResultCode.isOk(ResultCode.OK)).isTrue();
         assertThat(ResultCode.isValue(ResultCode.OK)).isFalse();
         assertThat(ResultCode.isRejected(ResultCode.OK)).isFalse();
         assertThat(ResultCode.isFailed(ResultCode.OK)).isFalse();
@@ -22,7 +21,7 @@ class ResultCodeTest {
         for (int value = 0; value < 16; value++) {
             long outcome = ResultCode.value(value);
             assertThat(ResultCode.isValue(outcome)).isTrue();
-            assertThat(ResultCode.isOk(outcome)).isFalse();
+            assertThat(outcome).isNotEqualTo(ResultCode.OK);
             assertThat(ResultCode.value(outcome)).isEqualTo(value);
         }
         assertThat(ResultCode.text(ResultCode.value(10))).isEqualTo("a");

@@ -22,14 +22,6 @@ public record Accounting(
         IdMap<SlotId, Integer> users,
         IdMap<Pfn, Integer> storageUsers,
         List<String> leakedTags) {
-    /** The counters of a machine with fixed tag storage. */
-    public Accounting(
-            IdMap<Pfn, Integer> references,
-            IdMap<Pfn, Integer> mappings,
-            IdMap<SlotId, Integer> users,
-            List<String> leakedTags) {
-        this(references, mappings, users, IdMap.empty(List.of()), leakedTags);
-    }
 
     /** The expected counters of a machine, with no leaks. */
     public static Accounting of(Machine m) {

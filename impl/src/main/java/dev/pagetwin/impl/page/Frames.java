@@ -39,7 +39,6 @@ public final class Frames {
     private static final FolioLock[] LOCKS = FolioLock.values();
 
     private final int granules;
-    private final int largest;
 
     private final FrameWords frames;
     private final long[] words;
@@ -59,7 +58,6 @@ public final class Frames {
     public Frames(Geometry geometry) {
         int n = geometry.frames();
         granules = geometry.granules();
-        largest = geometry.order();
         frames = new FrameWords(n);
         words = frames.words;
         pincount = new SparseIntArray(n, 0);

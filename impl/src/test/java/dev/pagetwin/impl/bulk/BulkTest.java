@@ -57,15 +57,15 @@ class BulkTest {
 
     private static final List<Geometry> SMALL = List.of(
             new Geometry(3, 4, 7, 5, 3),
-            new Geometry(2, 8, 9, 8, 2, 0, 0, 2),
-            new Geometry(3, 6, 9, 4, 2, 3, 1, 2),
+            new Geometry(2, 8, 9, 8, 2, 0, 0, 2, 1),
+            new Geometry(3, 6, 9, 4, 2, 3, 1, 2, 1),
             new Geometry(3, 8, 16, 8, 2, 2, 2, 1, 2),
             new Geometry(2, 16, 24, 12, 5, 0, 2, 1, 4),
             new Geometry(3, 4, 14, 4, 3, 2, 1, 1, 1, List.of(new TagRegion(1, 5, 10, 2, 2, 3))));
 
     /** With blocks of words that begin and end within an address space. */
     private static final List<Geometry> LARGE =
-            List.of(new Geometry(3, 1300, 1500, 900, 8, 0, 0, 2), new Geometry(2, 1100, 1400, 700, 3, 4, 2, 1, 4));
+            List.of(new Geometry(3, 1300, 1500, 900, 8, 0, 0, 2, 1), new Geometry(2, 1100, 1400, 700, 3, 4, 2, 1, 4));
 
     private enum Call {
         FORK,

@@ -8,6 +8,7 @@ import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;
@@ -71,11 +72,11 @@ class MigrateTest {
     void theViewTellsHowFarItIs() {
         Kernel k = unmapped();
         KernelView view = k.view();
-        assertThat(view.pteMigration(0, 0)).isTrue();
+        assertThat(PteCodec.isMigration(view.pte(0, 0))).isTrue();
         assertThat(view.pteSwap(0, 0)).isFalse();
-        assertThat(view.pteMigrationPfn(0, 0)).isZero();
-        assertThat(view.pteMigrationWritable(0, 0)).isTrue();
-        assertThat(view.pteMigrationDirty(0, 0)).isTrue();
+        assertThat(PteCodec.migrationPfn(view.pte(0, 0))).isZero();
+        assertThat(PteCodec.migrationWritable(view.pte(0, 0))).isTrue();
+        assertThat(PteCodec.migrationDirty(view.pte(0, 0))).isTrue();
         assertThat(view.lock(0)).isEqualTo(FolioLock.MIGRATION);
         ok(k.migrate.copy(0, 1));
         assertThat(view.lock(1)).isEqualTo(FolioLock.DESTINATION);

@@ -57,11 +57,6 @@ public sealed interface HardwareEvent {
         public Flushed {
             agents = Set.copyOf(agents);
         }
-
-        /** A flush of all TLBs. */
-        public Flushed(MmId mm, Va first, Va last) {
-            this(mm, first, last, Set.of(Agent.values()));
-        }
     }
 
     /**

@@ -115,10 +115,6 @@ public sealed interface Call {
      * @param unshare whether this is an unshare fault ({@code FAULT_FLAG_UNSHARE}) instead of a write fault
      */
     record Copying(Va va, Pfn from, Pfn to, boolean unshare) implements Call {
-        /** A write fault. */
-        public Copying(Va va, Pfn from, Pfn to) {
-            this(va, from, to, false);
-        }
 
         @Override
         public int references(Pfn page) {

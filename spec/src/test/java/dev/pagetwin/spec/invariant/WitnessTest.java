@@ -60,6 +60,7 @@ import dev.pagetwin.spec.op.ZeroPage;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
@@ -288,7 +289,11 @@ class WitnessTest {
                         "a record that nobody owns",
                         BOOT,
                         accounting -> new Accounting(
-                                accounting.references(), accounting.mappings(), accounting.users(), List.of("s0"))));
+                                accounting.references(),
+                                accounting.mappings(),
+                                accounting.users(),
+                                IdMap.empty(List.of()),
+                                List.of("s0"))));
     }
 
     private static List<Witness> migrating() {
@@ -568,6 +573,7 @@ class WitnessTest {
                                 accounting.references(),
                                 accounting.mappings(),
                                 accounting.users().with(S0, 0),
+                                IdMap.empty(List.of()),
                                 accounting.leakedTags())),
                 books(
                         "MapcountMatchesMappings",
@@ -577,6 +583,7 @@ class WitnessTest {
                                 accounting.references(),
                                 accounting.mappings().with(P0, 2),
                                 accounting.users(),
+                                IdMap.empty(List.of()),
                                 accounting.leakedTags())),
                 books(
                         "RefcountMatchesReferences",
@@ -586,6 +593,7 @@ class WitnessTest {
                                 accounting.references().with(P0, 2),
                                 accounting.mappings(),
                                 accounting.users(),
+                                IdMap.empty(List.of()),
                                 accounting.leakedTags())));
     }
 
@@ -791,7 +799,15 @@ class WitnessTest {
         Accounting books = Accounting.of(m);
         Checks checks = new Checks();
         named("NoLeakedTagStorage")
-                .judge(m, new Accounting(books.references(), books.mappings(), books.users(), List.of("A v0")), checks);
+                .judge(
+                        m,
+                        new Accounting(
+                                books.references(),
+                                books.mappings(),
+                                books.users(),
+                                IdMap.empty(List.of()),
+                                List.of("A v0")),
+                        checks);
         return checks;
     }
 
@@ -805,6 +821,7 @@ class WitnessTest {
                                 books.references().with(P0, 1),
                                 books.mappings().with(P0, 1),
                                 books.users().with(S0, 1),
+                                IdMap.empty(List.of()),
                                 List.of())))
                 .contains("SwapCountMatchesEntries", "MapcountMatchesMappings", "RefcountMatchesReferences");
     }
@@ -818,7 +835,7 @@ class WitnessTest {
     private static final Translation BLOCK = new Translation(P0, true, true, true, true);
     private static final Translation READ_ONLY = new Translation(P0, false, false, false, true);
     private static final Translation NEXT = block(P1, true, true);
-    private static final HardwareEvent FLUSH = new Flushed(A, V0, V0);
+    private static final HardwareEvent FLUSH = new Flushed(A, V0, V0, Set.of(Agent.values()));
     private static final HardwareEvent HERE = new Flushed(A, V0, V0, Set.of(Agent.CPU));
 
     private static Translation block(Pfn page, boolean writable, boolean tagged) {

@@ -96,7 +96,7 @@ class CowTest extends PathTest {
     void copyTakesDataAndTagsAndHoldsBothPages() {
         Machine m = SHARED.then(COPY).machine();
         assertThat(m.page(P1)).isEqualTo(m.page(P0));
-        assertThat(m.mm(A).call()).isEqualTo(new Copying(V0, P0, P1));
+        assertThat(m.mm(A).call()).isEqualTo(new Copying(V0, P0, P1, false));
         assertThat(m.references(P1)).isEqualTo(1);
         assertThat(m.references(P0)).isEqualTo(3);
     }

@@ -52,43 +52,9 @@ public final class Replay {
         buggy(cex, buggy, findings);
         reference(cex, reference, findings);
         minimal(cex, buggy, keep, findings);
-        return named(file, findings);
-    }
-
-    private static List<String> named(CexFile file, List<String> findings) {
         return findings.stream()
                 .map(finding -> Texts.printable(file.name() + ": " + finding))
                 .toList();
-    }
-
-    /** Checks the file name and canonical formatting required of committed counterexamples. */
-    public static List<String> form(CexFile file) {
-        List<String> findings = new ArrayList<>();
-        name(file, findings);
-        canonical(file.text(), file.counterexample(), findings);
-        return named(file, findings);
-    }
-
-    private static void name(CexFile file, List<String> findings) {
-        String name = file.name().substring(file.name().lastIndexOf('/') + 1);
-        String expected = file.counterexample().id() + Counterexamples.ENDING;
-        if (name.endsWith(Counterexamples.ENDING) && !name.equals(expected)) {
-            findings.add("the id requires the file name " + expected);
-        }
-    }
-
-    private static void canonical(String text, Counterexample cex, List<String> findings) {
-        String canonical = Counterexamples.print(cex);
-        if (canonical.equals(text)) {
-            return;
-        }
-        String[] expected = canonical.split("\n", -1);
-        String[] found = text.split("\n", -1);
-        int line = 0;
-        while (line < Math.min(expected.length, found.length) - 1 && expected[line].equals(found[line])) {
-            line++;
-        }
-        findings.add("not canonical: line " + (line + 1) + " should be '" + expected[line] + "'");
     }
 
     private void buggy(Counterexample cex, Design design, List<String> findings) {

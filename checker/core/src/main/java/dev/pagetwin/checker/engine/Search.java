@@ -155,7 +155,6 @@ public final class Search {
                         totals.depth(),
                         rounds.queue(),
                         distinct,
-                        totals.transitions,
                         (distinct - resumedFrom) / seconds,
                         space.memory(),
                         space.disk(),

@@ -6,7 +6,6 @@ package dev.pagetwin.checker.engine;
  * @param depth the level being expanded
  * @param queue unexpanded states of this level, plus those found for the next
  * @param distinct states reached; in disk mode, may include duplicates until the level ends
- * @param transitions successors computed before this level
  * @param statesPerSecond the average rate of new states since the start
  * @param memory memory use in bytes
  * @param disk disk use in bytes
@@ -17,7 +16,7 @@ public record SearchProgress(
         int depth,
         long queue,
         long distinct,
-        long transitions,
+
         double statesPerSecond,
         long memory,
         long disk,

@@ -80,7 +80,6 @@ public final class SlicedSearch {
                 totals.depth(),
                 states,
                 distinct,
-                totals.transitions,
                 distinct / seconds,
                 bytes,
                 0,

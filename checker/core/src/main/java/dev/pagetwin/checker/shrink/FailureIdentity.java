@@ -22,11 +22,6 @@ public record FailureIdentity(FailureClass failure, List<String> broken) {
                 target.failure(), target.broken().stream().limit(1).toList());
     }
 
-    /** Matches the target's failure class only. */
-    public static FailureIdentity classOf(Divergence target) {
-        return new FailureIdentity(target.failure(), List.of());
-    }
-
     /** Whether the divergence matches; false for null. */
     public boolean keeps(@Nullable Divergence divergence) {
         return divergence != null

@@ -97,19 +97,6 @@ class ReplayTest {
     }
 
     @Test
-    void aFileThatIsNotCanonicalIsFound() {
-        String text = Counterexamples.print(good).replace("design   toy", "design toy");
-        assertThat(Replay.form(new CexFile("x/good.cex", text, good)))
-                .containsExactly("x/good.cex: not canonical: line 4 should be 'design   toy'");
-    }
-
-    @Test
-    void aFileUnderAnotherNameIsFound() {
-        assertThat(Replay.form(new CexFile("x/bad.cex", Counterexamples.print(good), good)))
-                .containsExactly("x/bad.cex: the id requires the file name good.cex");
-    }
-
-    @Test
     void aBugThatIsGoneIsFound() {
         CexFile file = new CexFile("x/good.cex", Counterexamples.print(good), good);
         assertThat(replay.findings(file, REFERENCE, REFERENCE))

@@ -157,7 +157,9 @@ class MinimiserTest {
         assertThat(FailureIdentity.of(target))
                 .isEqualTo(new FailureIdentity(FailureClass.DIVERGENCE, List.of("NoLostTags")));
         assertThat(of.minimise(ops, FailureIdentity.of(target)).ops()).hasSize(12);
-        assertThat(of.minimise(ops, FailureIdentity.classOf(target)).ops()).hasSize(10);
+        assertThat(of.minimise(ops, new FailureIdentity(target.failure(), List.of()))
+                        .ops())
+                .hasSize(10);
     }
 
     @Test

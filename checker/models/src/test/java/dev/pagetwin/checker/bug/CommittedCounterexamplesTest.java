@@ -40,7 +40,8 @@ class CommittedCounterexamplesTest {
                     CexFile file = Counterexamples.read(bug.file());
                     Counterexample cex = file.counterexample();
                     FailureIdentity keep = new FailureIdentity(cex.divergence().failure(), bug.mustBreak());
-                    assertThat(Replay.form(file)).isEmpty();
+                    assertThat(bug.file()).hasFileName(cex.id() + Counterexamples.ENDING);
+                    assertThat(file.text()).isEqualTo(Counterexamples.print(cex));
                     assertThat(new Replay(Twin::run).findings(file, bug.design(), Designs.reference(), keep))
                             .isEmpty();
                 }));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.preset.Presets;
@@ -39,8 +40,8 @@ class WaitingBlockTest {
     @Test
     void allEntriesOfABatchWaitIfItsFolioHasNoStorage() {
         foldedAndAskedForTags();
-        assertThat(kernel.view().pteWaits(0, 0)).isTrue();
-        assertThat(kernel.view().pteWaits(0, 1)).isTrue();
+        assertThat(PteCodec.isWaiting(kernel.view().pte(0, 0))).isTrue();
+        assertThat(PteCodec.isWaiting(kernel.view().pte(0, 1))).isTrue();
         assertThat(kernel.view().rawPte(0, 0) & 1L << 52).as("CONT").isZero();
     }
 
@@ -51,7 +52,7 @@ class WaitingBlockTest {
         ok(kernel.storage.claim(0));
         ok(kernel.storage.map(0, 0));
         assertThat(folded()).as("with one entry waiting").isFalse();
-        assertThat(kernel.view().pteWaits(0, 1)).isTrue();
+        assertThat(PteCodec.isWaiting(kernel.view().pte(0, 1))).isTrue();
         ok(kernel.storage.map(0, 1));
         assertThat(folded()).as("with none waiting").isTrue();
     }

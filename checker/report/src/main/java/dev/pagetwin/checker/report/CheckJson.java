@@ -34,7 +34,6 @@ public final class CheckJson {
         json.add("races", races(report.coverage().races()));
         json.add("counterexamples", replayed(report.replayed()));
         json.add("neverReached", Json.strings(report.neverReached()));
-        json.add("switchedOff", Json.strings(report.off()));
         CheckReport.Diverged diverged = report.divergence();
         json.add("divergence", diverged == null ? JsonNull.INSTANCE : diverged(diverged));
         json.add("timing", timing(report));

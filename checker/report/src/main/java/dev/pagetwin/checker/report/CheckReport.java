@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results and coverage of a random check. {@code limit} describes the budget, {@code off} lists disabled checks,
+ * The results and coverage of a random check. {@code limit} describes the budget,
  * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
  */
 public record CheckReport(
@@ -33,28 +33,13 @@ public record CheckReport(
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
-        List<String> off,
+
         @Nullable Diverged divergence,
         long nanos,
         boolean interrupted,
         List<String> untested) {
     /** The maximum number of names in a message. */
     private static final int NAMED = 8;
-
-    /** An uninterrupted check. */
-    public CheckReport(
-            String design,
-            long seed,
-            String limit,
-            Replayed replayed,
-            List<String> notes,
-            List<PresetRow> presets,
-            Coverage coverage,
-            List<String> off,
-            @Nullable Diverged divergence,
-            long nanos) {
-        this(design, seed, limit, replayed, notes, presets, coverage, off, divergence, nanos, false, List.of());
-    }
 
     /** The totals of one preset. */
     public record PresetRow(String name, long steps, long runs, long nanos) {

@@ -49,7 +49,6 @@ public final class CheckText {
                 text.say("preconditions not met", unmet);
             }
         }
-        text.say("checks switched off", report.off());
         text.lines.add("");
         return text.lines;
     }

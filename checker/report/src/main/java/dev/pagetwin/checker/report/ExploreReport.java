@@ -28,16 +28,6 @@ public record ExploreReport(
         @Nullable String file,
         List<String> left,
         List<String> untested) {
-    /** An uninterrupted search. */
-    public ExploreReport(
-            String subject,
-            List<String> notes,
-            boolean strict,
-            List<ExplorationResult> rows,
-            @Nullable Counterexample found,
-            @Nullable String file) {
-        this(subject, notes, strict, rows, found, file, List.of(), List.of());
-    }
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {

@@ -20,10 +20,6 @@ import java.util.Locale;
  * @param left the bugs not searched because of an interrupt
  */
 public record HuntReport(long seed, List<Row> rows, List<String> left) {
-    /** The report of an uninterrupted search. */
-    public HuntReport(long seed, List<Row> rows) {
-        this(seed, rows, List.of());
-    }
 
     /**
      * The result for one bug.

@@ -19,10 +19,6 @@ public record Replayed(
         @Nullable String skipped,
         boolean onTarget,
         Map<String, Integer> skips) {
-    /** A replay of each file against its own seeded bug. */
-    public Replayed(int files, int held, List<String> findings, Map<String, Boolean> bugs, @Nullable String skipped) {
-        this(files, held, findings, bugs, skipped, false, Map.of());
-    }
 
     /** How many files were replayed, failed and were skipped. */
     public String counts() {
@@ -39,7 +35,7 @@ public record Replayed(
 
     /** Nothing replayed, for a reason. */
     public static Replayed skipped(String why) {
-        return new Replayed(0, 0, List.of(), Map.of(), why);
+        return new Replayed(0, 0, List.of(), Map.of(), why, false, Map.of());
     }
 
     /** The number of seeded bugs reproduced. */

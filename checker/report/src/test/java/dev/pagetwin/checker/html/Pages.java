@@ -86,7 +86,7 @@ public final class Pages {
         Throughput throughput = new Throughput();
         throughput.at("all bugs", 0);
         throughput.at("all bugs", 3711);
-        return RunPages.of(new HuntReport(1, rows), found, throughput);
+        return RunPages.of(new HuntReport(1, rows, List.of()), found, throughput);
     }
 
     /** The HTML report of a check with no coverage. */
@@ -99,9 +99,10 @@ public final class Pages {
                 List.of("a note"),
                 List.of(),
                 new Coverage(),
-                List.of(),
                 null,
-                0);
+                0,
+                false,
+                List.of());
         return RunPages.of(report, List.of(), new Throughput(), null);
     }
 

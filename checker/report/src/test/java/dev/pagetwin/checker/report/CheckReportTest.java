@@ -18,11 +18,12 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CheckReportTest {
-    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), null);
+    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), null, false, Map.of());
 
     private static CheckReport report(Coverage coverage, Replayed replayed) {
         List<CheckReport.PresetRow> rows = List.of(new CheckReport.PresetRow("tiny-swap", 37, 1, 1_000_000));
-        return new CheckReport("mte", 0, "37 steps", replayed, List.of(), rows, coverage, List.of(), null, 1_000_000);
+        return new CheckReport(
+                "mte", 0, "37 steps", replayed, List.of(), rows, coverage, null, 1_000_000, false, List.of());
     }
 
     /** Everything once, but for the operations with these names. */
@@ -63,14 +64,14 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), null);
+        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), null, false, Map.of());
         assertThat(report(everything(), replayed).sentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
 
     @Test
     void divergesIfACounterexampleDoesNotHold() {
-        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), null);
+        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), null, false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(CheckJson.of(report).toString()).contains("a.cex: wrong");

@@ -23,7 +23,8 @@ class ExploreReportTest {
     private static ExploreReport report(Preset preset, boolean strict, int depth) throws IOException {
         Question question = Question.all(preset, null, true).within(depth);
         ExplorationResult row = Exploration.of(question, Options.defaults());
-        return new ExploreReport("the specification alone", List.of(), strict, List.of(row), null, null);
+        return new ExploreReport(
+                "the specification alone", List.of(), strict, List.of(row), null, null, List.of(), List.of());
     }
 
     /** A preset that leaves in what begins with a swapoff, though there is none. */

@@ -111,7 +111,6 @@ public final class RandomCheck {
                 SourceNotes.withCoverage(design, notes(asked, chosen, searched.longRun()), diverged != null),
                 searched.rows(),
                 searched.coverage(),
-                List.of(),
                 diverged,
                 System.nanoTime() - begun,
                 context.stop().requested(),

@@ -49,7 +49,7 @@ class ContpteAgeTest {
     private String seen() {
         StringBuilder flags = new StringBuilder();
         for (int va = 0; va < 4; va++) {
-            flags.append(k.view().pteYoung(0, va) ? "y" : "-");
+            flags.append(PteCodec.isYoung(k.view().pte(0, va)) ? "y" : "-");
         }
         return flags.toString();
     }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.search.pair;
 
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import java.util.Arrays;
 
 /**
  * Encodes specification states as bit strings. The encoding is derived once from the state's types and the bounds. Two
@@ -10,7 +9,6 @@ import java.util.Arrays;
  */
 public final class MachineCodec {
     private final Coder coder;
-    private final Bits bits = new Bits();
 
     /** @throws IllegalArgumentException if the state has a component that cannot be encoded; the message names it */
     public MachineCodec(Bounds bounds) {
@@ -20,19 +18,6 @@ public final class MachineCodec {
     /** The maximum size of an encoded state in bits. */
     public int mostBits() {
         return coder.most();
-    }
-
-    /** Encodes a state as 64-bit words. */
-    public long[] encode(Machine machine) {
-        bits.clear();
-        put(machine, bits);
-        return Arrays.copyOf(bits.array(), bits.words());
-    }
-
-    /** Decodes a state. */
-    public Machine decode(long[] words, int from, int length) {
-        bits.load(words, from, length);
-        return get(bits);
     }
 
     void put(Machine machine, Bits out) {

@@ -54,9 +54,9 @@ class MachineCodecTest {
     void whatWasEncodedIsDecoded(Preset preset) {
         MachineCodec codec = new MachineCodec(preset.bounds());
         for (Machine machine : walked(preset, 3, 300)) {
-            long[] words = codec.encode(machine);
+            long[] words = encode(codec, machine);
             assertThat(words.length).isLessThanOrEqualTo((codec.mostBits() + 63) / 64);
-            assertThat(codec.decode(words, 0, words.length)).isEqualTo(machine);
+            assertThat(decode(codec, words, 0, words.length)).isEqualTo(machine);
         }
     }
 
@@ -67,7 +67,7 @@ class MachineCodecTest {
         Map<Machine, String> bits = new HashMap<>();
         Map<String, Machine> machines = new HashMap<>();
         for (Machine machine : walked(preset, 3, 300)) {
-            String text = Arrays.toString(codec.encode(machine));
+            String text = Arrays.toString(encode(codec, machine));
             assertThat(bits.merge(machine, text, (old, now) -> old)).isEqualTo(text);
             assertThat(machines.merge(text, machine, (old, now) -> old)).isEqualTo(machine);
         }
@@ -78,11 +78,11 @@ class MachineCodecTest {
         Bounds bounds = Presets.ALL.get(0).bounds();
         MachineCodec codec = new MachineCodec(bounds);
         Machine machine = walked(Presets.ALL.get(0), 1, 50).get(49);
-        long[] words = codec.encode(machine);
+        long[] words = encode(codec, machine);
         long[] padded = new long[words.length + 5];
         Arrays.fill(padded, -1);
         System.arraycopy(words, 0, padded, 2, words.length);
-        assertThat(codec.decode(padded, 2, words.length)).isEqualTo(machine);
+        assertThat(decode(codec, padded, 2, words.length)).isEqualTo(machine);
     }
 
     record WithText(String text) {}
@@ -121,7 +121,19 @@ class MachineCodecTest {
     @Test
     void aMachineBeyondTheBoundsIsRefused() {
         Machine large = Machine.boot(Presets.ALL.get(8).bounds());
-        assertThatThrownBy(() -> new MachineCodec(Presets.ALL.get(0).bounds()).encode(large))
+        assertThatThrownBy(() -> encode(new MachineCodec(Presets.ALL.get(0).bounds()), large))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    static long[] encode(MachineCodec codec, Machine machine) {
+        Bits bits = new Bits();
+        codec.put(machine, bits);
+        return Arrays.copyOf(bits.array(), bits.words());
+    }
+
+    private static Machine decode(MachineCodec codec, long[] words, int from, int length) {
+        Bits bits = new Bits();
+        bits.load(words, from, length);
+        return codec.get(bits);
     }
 }

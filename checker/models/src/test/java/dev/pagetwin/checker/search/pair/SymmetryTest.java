@@ -133,7 +133,7 @@ class SymmetryTest {
         }
 
         String text(MachineCodec codec) {
-            return Arrays.toString(codec.encode(machine)) + frames + slots;
+            return Arrays.toString(MachineCodecTest.encode(codec, machine)) + frames + slots;
         }
     }
 

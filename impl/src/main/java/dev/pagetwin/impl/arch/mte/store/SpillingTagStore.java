@@ -36,7 +36,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     private long stagedPayload;
     private long places;
     private long fileReads;
-    private long fileWrites;
     private long misses;
 
     /**
@@ -122,7 +121,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
         } catch (IOException e) {
             return -1;
         }
-        fileWrites++;
         if (hole) {
             holes.removeAtIndex(holes.size() - 1);
         } else {
@@ -273,11 +271,6 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     /** The number of file reads. */
     public long fileReads() {
         return fileReads;
-    }
-
-    /** The number of file writes. */
-    public long fileWrites() {
-        return fileWrites;
     }
 
     /** The number of {@link #get} calls for tags that were only in the file. */
