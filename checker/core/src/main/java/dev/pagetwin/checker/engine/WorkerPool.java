@@ -9,19 +9,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** A pool of worker threads that includes the calling thread. */
-final class WorkerPool implements AutoCloseable {
+public final class WorkerPool implements AutoCloseable {
     /** The task that each worker runs. */
-    interface Task {
+    public interface Task {
         void run(int worker) throws IOException;
     }
 
     private final int workers;
     private final ExecutorService others;
 
-    WorkerPool(int workers) {
+    /** A pool of this many workers. */
+public WorkerPool(int workers) {
         this.workers = workers;
         this.others = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "explore");
+            Thread thread = new Thread(task, "search");
             thread.setDaemon(true);
             return thread;
         });
@@ -32,7 +33,7 @@ final class WorkerPool implements AutoCloseable {
     }
 
     /** Runs the task on that many workers and waits for all. The failure of the lowest worker is thrown. */
-    void run(int most, Task task) throws IOException {
+    public void run(int most, Task task) throws IOException {
         List<Future<?>> running = new ArrayList<>();
         for (int i = 1; i < Math.min(most, workers); i++) {
             int worker = i;

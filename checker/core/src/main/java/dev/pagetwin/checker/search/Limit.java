@@ -21,10 +21,7 @@ public record Limit(long steps, long nanos, Stop stop) {
         return new Limit(Long.MAX_VALUE, System.nanoTime() + time.toNanos(), Stop.NEVER);
     }
 
-    /** This limit and a number of steps, whichever comes first. */
-    public Limit orSteps(long most) {
-        return new Limit(Math.min(steps, most), nanos, stop);
-    }
+
 
     /** This limit with the given cancellation signal. */
     public Limit or(Stop earlier) {

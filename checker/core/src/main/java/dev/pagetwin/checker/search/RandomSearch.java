@@ -28,7 +28,7 @@ public final class RandomSearch {
     private long runs;
 
     /** A diverging run, before shrinking. */
-    public record Found(List<Op> ops, Divergence divergence) {}
+    public record Found(Preset preset, List<Op> ops, Divergence divergence) {}
 
     /** Creates a search that starts at run 0. */
     public RandomSearch(Preset preset, Design design, Compare compare) {
@@ -124,11 +124,11 @@ public final class RandomSearch {
                 ops.add(op);
                 Divergence divergence = twin.step(op);
                 if (divergence != null) {
-                    return new Found(List.copyOf(ops), divergence);
+                    return new Found(preset, List.copyOf(ops), divergence);
                 }
             }
             Divergence divergence = twin.whole();
-            return divergence == null ? null : new Found(List.copyOf(ops), divergence);
+            return divergence == null ? null : new Found(preset, List.copyOf(ops), divergence);
         } finally {
             twin.report();
         }

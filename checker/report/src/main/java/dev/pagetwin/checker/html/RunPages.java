@@ -190,7 +190,7 @@ public final class RunPages {
     private static Section presets(CheckReport report) {
         List<List<String>> rows = report.presets().stream()
                 .map(row -> List.of(
-                        row.name(),
+                        row.preset(),
                         Plots.grouped(row.steps()),
                         Plots.grouped(row.runs()),
                         Plots.grouped(row.perSecond())))

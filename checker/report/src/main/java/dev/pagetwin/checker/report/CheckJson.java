@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.search.PresetRow;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.search.Coverage;
@@ -40,8 +41,8 @@ public final class CheckJson {
         return json;
     }
 
-    private static JsonObject preset(CheckReport.PresetRow row) {
-        return Json.object("name", row.name(), "steps", row.steps(), "runs", row.runs());
+    private static JsonObject preset(PresetRow row) {
+        return Json.object("name", row.preset(), "steps", row.steps(), "runs", row.runs());
     }
 
     private static JsonObject operation(OpKind kind, Coverage.Counts counts) {
@@ -102,11 +103,11 @@ public final class CheckJson {
 
     private static JsonObject timing(CheckReport report) {
         JsonObject presets = new JsonObject();
-        for (CheckReport.PresetRow row : report.presets()) {
+        for (PresetRow row : report.presets()) {
             JsonObject json = new JsonObject();
             json.addProperty("seconds", Json.seconds(row.nanos()));
             json.addProperty("stepsPerSecond", row.perSecond());
-            presets.add(row.name(), json);
+            presets.add(row.preset(), json);
         }
         return Json.object("seconds", Json.seconds(report.nanos()), "presets", presets);
     }

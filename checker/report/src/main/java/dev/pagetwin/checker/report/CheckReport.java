@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.target.TestResult;
@@ -41,13 +42,7 @@ public record CheckReport(
     /** The maximum number of names in a message. */
     private static final int NAMED = 8;
 
-    /** The totals of one preset. */
-    public record PresetRow(String name, long steps, long runs, long nanos) {
-        /** Steps a second, or 0 if there was no time to take any. */
-        public long perSecond() {
-            return nanos == 0 ? 0 : Math.round(steps * 1e9 / nanos);
-        }
-    }
+
 
     /** A shrunk failure and its file name. */
     public record Diverged(String preset, String file, Counterexample counterexample) {}
@@ -154,7 +149,7 @@ public record CheckReport(
     private static Set<String> leftIn(List<PresetRow> presets) {
         Set<String> kinds = new HashSet<>();
         for (PresetRow row : presets) {
-            Preset preset = Presets.named(row.name());
+            Preset preset = Presets.named(row.preset());
             if (preset != null) {
                 preset.alphabet().stream()
                         .flatMap(List::stream)
@@ -184,11 +179,11 @@ public record CheckReport(
     public List<TestResult> tests() {
         List<TestResult> tests = new ArrayList<>();
         for (PresetRow row : presets) {
-            if (divergence == null || !divergence.preset().equals(row.name())) {
+            if (divergence == null || !divergence.preset().equals(row.preset())) {
                 tests.add(
                         row.steps() > 0
-                                ? TestResult.of(row.name(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
-                                : TestResult.of(row.name(), Verdict.SKIP, "the run ended before this preset"));
+                                ? TestResult.of(row.preset(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
+                                : TestResult.of(row.preset(), Verdict.SKIP, "the run ended before this preset"));
             }
         }
         if (divergence == null) {

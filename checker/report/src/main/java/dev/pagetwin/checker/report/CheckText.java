@@ -84,7 +84,7 @@ public final class CheckText {
         Table table = new Table("preset", ">steps", ">runs", ">steps/s");
         report.presets().stream()
                 .filter(row -> row.runs() > 0)
-                .forEach(row -> table.row(row.name(), row.steps(), row.runs(), row.perSecond()));
+                .forEach(row -> table.row(row.preset(), row.steps(), row.runs(), row.perSecond()));
         add(table);
     }
 

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.report;
 
+import dev.pagetwin.checker.search.PresetRow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.search.Coverage;
@@ -21,7 +22,7 @@ class CheckReportTest {
     private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), null, false, Map.of());
 
     private static CheckReport report(Coverage coverage, Replayed replayed) {
-        List<CheckReport.PresetRow> rows = List.of(new CheckReport.PresetRow("tiny-swap", 37, 1, 1_000_000));
+        List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
         return new CheckReport(
                 "mte", 0, "37 steps", replayed, List.of(), rows, coverage, null, 1_000_000, false, List.of());
     }

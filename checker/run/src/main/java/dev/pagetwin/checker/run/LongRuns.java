@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.run;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.AtomicFile;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.checkpoint.RecordFormat;
@@ -35,7 +36,7 @@ final class LongRuns {
         LongRun run = read();
         expect("the design", run.design(), design);
         expect("the seed", String.valueOf(run.seed()), String.valueOf(seed));
-        List<String> saved = run.rows().stream().map(LongRun.Row::preset).toList();
+        List<String> saved = run.rows().stream().map(PresetRow::preset).toList();
         expect("the list of presets", String.join(", ", saved), String.join(", ", names));
         return run;
     }

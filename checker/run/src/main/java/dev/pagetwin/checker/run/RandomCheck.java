@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.run;
 
+import dev.pagetwin.checker.target.Baseline;
+import dev.pagetwin.checker.search.Progress;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.Set;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.design.Designs;
@@ -54,6 +59,9 @@ public final class RandomCheck {
     private final long begun = System.nanoTime();
     private long extraSteps;
 
+/** The signatures of the known failures that the search met and continued past. */
+private final Set<String> known = new ConcurrentSkipListSet<>();
+
     /**
      * The options that only in-process targets have.
      *
@@ -73,9 +81,9 @@ public final class RandomCheck {
     }
 
     private record Searched(
-            List<CheckReport.PresetRow> rows,
+            List<PresetRow> rows,
             Coverage coverage,
-            Rounds.@Nullable Stopped stopped,
+            RandomSearch.@Nullable Found found,
             @Nullable LongRun longRun) {}
 
     RandomCheck(@Nullable Design given, Settings settings, RunContext context) {
@@ -95,14 +103,8 @@ public final class RandomCheck {
         checkBoots(design, chosen);
         Replayed replayed = replay();
         Searched searched = search(chosen);
-        Rounds.Stopped stopped = searched.stopped();
-        Diverged diverged = stopped == null
-                ? null
-                : shrink(
-                        stopped,
-                        searched.rows().stream()
-                                .mapToLong(CheckReport.PresetRow::steps)
-                                .sum());
+        RandomSearch.Found found = searched.found();
+Diverged diverged = found == null ? null : shrink(found, searched.coverage().steps());
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
@@ -147,12 +149,7 @@ public final class RandomCheck {
         Remote remote = settings.remote();
         Long steps = context.budget().steps();
         try {
-            if (remote != null && steps != null) {
-                return onCluster(remote, presets, steps);
-            }
-            return settings.resume() != null || context.threads() != null
-                    ? onThreads(presets, steps)
-                    : inRounds(presets, steps);
+            return remote != null && steps != null ? onCluster(remote, presets, steps) : onThreads(presets, steps);
         } catch (IOException e) {
             throw new BadInput((settings.resume() == null
                             ? "check: cannot continue, "
@@ -161,86 +158,64 @@ public final class RandomCheck {
         }
     }
 
-    private Searched inRounds(List<Preset> presets, @Nullable Long steps) {
-        Rounds rounds = new Rounds(presets, design, context, throughput);
-        Rounds.Stopped stopped = steps == null ? rounds.time(left()) : rounds.steps(steps);
-        if (steps == null && stopped == null) {
-            long inTime = rounds.done();
-            stopped = rounds.untilCovered();
-            extraSteps = rounds.done() - inTime;
-        }
-        rounds.known()
-                .forEach(known -> tests.add(TestResult.of("random test", Verdict.FAIL, known)
-                        .withSignature(known)
-                        .asKnown()));
-        return new Searched(rounds.rows(), rounds.coverage(), stopped, null);
-    }
 
-    private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
-        Campaign campaign = new Campaign(remote.cluster(), remote.design(), presets, context.seed());
-        Campaign.Stopped found =
-                campaign.steps(steps, Rounds.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
-                    throughput.at(what, n);
-                    context.progress().at(what, n, all);
-                });
-        List<CheckReport.PresetRow> rows = campaign.rows().stream()
-                .map(row -> new CheckReport.PresetRow(row.preset().name(), row.steps(), row.runs(), row.nanos()))
-                .toList();
-        return new Searched(
-                rows,
-                campaign.coverage(),
-                found == null ? null : new Rounds.Stopped(found.preset(), found.found()),
-                null);
-    }
 
-    private Searched onThreads(List<Preset> presets, @Nullable Long steps) throws IOException {
-        Path directory = settings.resume();
-        LongRun run = directory == null
-                ? LongRun.begun(
-                        design.name(),
-                        context.seed(),
-                        presets.stream().map(Preset::name).toList())
-                : new LongRuns(directory).open(design.name(), context.seed(), presets);
-        LongSearch.Saver saver = directory == null ? unsaved -> {} : new LongRuns(directory)::save;
-        Integer threads = context.threads();
-        LongSearch search = new LongSearch(
-                presets,
-                design,
-                run,
-                threads == null ? Runtime.getRuntime().availableProcessors() : threads,
-                context.stop());
-        search.overrunUntil(
-                () -> CheckReport.neverReached(rows(run), run.coverage()).isEmpty(), Rounds.COVERAGE_STEPS);
-        LongSearch.Stopped found = steps == null
-                ? search.time(time(), context.progress(), saver)
-                : search.steps(steps, context.progress(), saver);
-        extraSteps = search.extraSteps();
-        return new Searched(
-                rows(run),
-                run.coverage(),
-                found == null ? null : new Rounds.Stopped(found.preset(), found.found()),
-                directory == null ? null : run);
-    }
+private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
+Campaign campaign = new Campaign(remote.cluster(), remote.design(), presets, context.seed());
+RandomSearch.Found found = campaign.steps(steps, LongSearch.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
+throughput.at(what, n);
+context.progress().at(what, n, all);
+});
+return new Searched(campaign.rows(), campaign.coverage(), found, null);
+}
 
-    private static List<CheckReport.PresetRow> rows(LongRun run) {
-        return run.rows().stream()
-                .map(row -> new CheckReport.PresetRow(row.preset(), row.steps(), row.runs(), row.nanos()))
-                .toList();
-    }
+private Searched onThreads(List<Preset> presets, @Nullable Long steps) throws IOException {
+Path directory = settings.resume();
+LongRun run = directory == null
+? LongRun.begun(design.name(), context.seed(), presets.stream().map(Preset::name).toList())
+: new LongRuns(directory).open(design.name(), context.seed(), presets);
+LongSearch.Saver saver = directory == null ? LongSearch.Saver.NONE : new LongRuns(directory)::save;
+int usual = directory == null ? 1 : Runtime.getRuntime().availableProcessors();
+Integer threads = context.threads();
+LongSearch search = new LongSearch(presets, design, run, threads == null ? usual : threads, context.stop());
+search.overrunUntil(() -> CheckReport.neverReached(run.rows(), run.coverage()).isEmpty());
+if (!context.baseline().equals(Baseline.NONE)) {
+search.stopOnlyAt(this::isNew);
+}
+Progress progress = (what, n, all) -> {
+throughput.at("all presets", run.coverage().steps());
+context.progress().at(what, n, all);
+};
+RandomSearch.Found found = steps == null ? search.time(left(), progress, saver) : search.steps(steps, progress, saver);
+extraSteps = search.extraSteps();
+known.forEach(signature -> tests.add(TestResult.of("random test", Verdict.FAIL, signature).withSignature(signature).asKnown()));
+return new Searched(run.rows(), run.coverage(), found, directory == null ? null : run);
+}
 
-    private Diverged shrink(Rounds.Stopped stopped, long steps) {
+private boolean isNew(RandomSearch.Found found) {
+String signature = Failures.signature(found.divergence());
+if (context.baseline().accepts(signature)) {
+known.add(signature);
+return false;
+}
+return true;
+}
+
+
+
+    private Diverged shrink(RandomSearch.Found found, long steps) {
         Counterexample cex =
-                new Hunt(context.seed(), context.stop()).design(design, stopped.preset(), stopped.found(), steps);
-        String signature = Failures.signature(stopped.found().divergence());
+                new Hunt(context.seed(), context.stop()).design(design, found.preset(), found, steps);
+        String signature = Failures.signature(found.divergence());
         tests.add(
                 0,
                 Failures.found(cex, RecordedRun.of(cex, design), SourceNotes.description(design, cex), context)
                         .withSignature(signature));
         if (context.baseline().accepts(signature)) {
             tests.add(TestResult.of(
-                    "search", Verdict.INCONCLUSIVE, "a parallel search cannot continue past a known failure"));
+                    "search", Verdict.INCONCLUSIVE, "a search on a cluster cannot continue past a known failure"));
         }
-        return new Diverged(stopped.preset().name(), cex.id() + Counterexamples.ENDING, cex);
+        return new Diverged(found.preset().name(), cex.id() + Counterexamples.ENDING, cex);
     }
 
     /** The default is shorter for C, where the user also waits for the compiler. */

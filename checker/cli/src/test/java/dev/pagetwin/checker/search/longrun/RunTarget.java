@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.search.longrun;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.fuzz.OneLine;
 import dev.pagetwin.checker.fuzz.Target;
@@ -27,7 +28,7 @@ public final class RunTarget implements Target {
         LongRun full = new LongRun(
                 "mte",
                 7,
-                List.of(new LongRun.Row("tiny", 2, 60, 5)),
+                List.of(new PresetRow("tiny", 2, 60, 5)),
                 LongRun.begun("", 0, List.of()).coverage(),
                 List.of(new LongRun.Session(60, 5, 1 << 20, 2 << 20)),
                 List.of(new LongRun.Point(5, 60, 3, 1 << 20)));

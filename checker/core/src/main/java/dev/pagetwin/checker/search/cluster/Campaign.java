@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.search.cluster;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.Generator;
@@ -29,11 +30,9 @@ public final class Campaign {
     private final long[] begun;
     private final long[] nanos;
 
-    /** The first diverging run and its preset. */
-    public record Stopped(Preset preset, RandomSearch.Found found) {}
 
-    /** Steps, runs and nanoseconds spent on one preset. */
-    public record Row(Preset preset, long steps, long runs, long nanos) {}
+
+
 
     private record Run(int place, long number, int most) {}
 
@@ -57,7 +56,7 @@ public final class Campaign {
      * @param turn the number of steps before switching presets
      * @param telling selects failures to report in preference to the first, if one follows soon after it
      */
-    public @Nullable Stopped steps(long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress)
+    public RandomSearch.@Nullable Found steps(long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress)
             throws IOException {
         List<Run> plan = plan(all, turn);
         int wave = Math.max(1, cluster.shards()) * RUNS_PER_SHARD;
@@ -65,7 +64,7 @@ public final class Campaign {
             Run last = wave(plan.subList(from, Math.min(from + wave, plan.size())));
             progress.at("all presets", coverage().steps(), all);
             if (last != null) {
-                return stopped(last, turn, telling);
+                return reproduce(last, turn, telling);
             }
         }
         return null;
@@ -128,7 +127,7 @@ public final class Campaign {
     }
 
     /** Reproduces the diverging run locally, then looks briefly for a more informative one. */
-    private Stopped stopped(Run run, long turn, Predicate<RandomSearch.Found> telling) {
+    private RandomSearch.Found reproduce(Run run, long turn, Predicate<RandomSearch.Found> telling) {
         Preset preset = presets.get(run.place());
         Design known = design.design();
         RandomSearch again = CampaignRuns.search(preset.name(), known);
@@ -138,7 +137,7 @@ public final class Campaign {
             throw new IllegalStateException("a run that diverged on a worker does not reproduce locally");
         }
         if (telling.test(found)) {
-            return new Stopped(preset, found);
+            return found;
         }
         long before = System.nanoTime();
         RandomSearch after = CampaignRuns.search(preset.name(), known);
@@ -147,14 +146,14 @@ public final class Campaign {
         reached[run.place()].add(after.coverage());
         begun[run.place()] += after.runs() - run.number() - 1;
         nanos[run.place()] += System.nanoTime() - before;
-        return new Stopped(preset, better == null ? found : better);
+        return better == null ? found : better;
     }
 
     /** Statistics per preset. */
-    public List<Row> rows() {
-        List<Row> rows = new ArrayList<>();
+    public List<PresetRow> rows() {
+        List<PresetRow> rows = new ArrayList<>();
         for (int i = 0; i < reached.length; i++) {
-            rows.add(new Row(presets.get(i), reached[i].steps(), begun[i], nanos[i]));
+            rows.add(new PresetRow(presets.get(i).name(), begun[i], reached[i].steps(), nanos[i]));
         }
         return rows;
     }

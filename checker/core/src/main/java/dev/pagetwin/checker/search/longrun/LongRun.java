@@ -1,11 +1,12 @@
 package dev.pagetwin.checker.search.longrun;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Coverage;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The cumulative state of a resumable random search. Each run of a preset is determined by the seed and its run number,
+ * The cumulative state of a random search, which can be resumed. The runs of a preset are numbered,
  * so a new session continues with the next number.
  */
 public final class LongRun {
@@ -14,13 +15,12 @@ public final class LongRun {
 
     private final String design;
     private final long seed;
-    private final List<Row> rows;
+    private final List<PresetRow> rows;
     private final Coverage coverage;
     private final List<Session> sessions;
     private final List<Point> points;
 
-    /** Statistics for one preset: runs started, steps and thread time in nanoseconds. */
-    public record Row(String preset, long runs, long steps, long nanos) {}
+
 
     /** One invocation of the tool: steps, nanoseconds, and heap use in bytes at its start and end. */
     public record Session(long steps, long nanos, long heapAtStart, long heapAtEnd) {}
@@ -35,7 +35,7 @@ public final class LongRun {
      */
     public record Point(long nanos, long steps, long reached, long heap) {}
 
-    LongRun(String design, long seed, List<Row> rows, Coverage coverage, List<Session> sessions, List<Point> points) {
+    LongRun(String design, long seed, List<PresetRow> rows, Coverage coverage, List<Session> sessions, List<Point> points) {
         this.design = design;
         this.seed = seed;
         this.rows = new ArrayList<>(rows);
@@ -46,7 +46,7 @@ public final class LongRun {
 
     /** The initial state for these presets. */
     public static LongRun begun(String design, long seed, List<String> presets) {
-        List<Row> rows = presets.stream().map(name -> new Row(name, 0, 0, 0)).toList();
+        List<PresetRow> rows = presets.stream().map(name -> new PresetRow(name, 0, 0, 0)).toList();
         return new LongRun(design, seed, rows, new Coverage(), List.of(), List.of());
     }
 
@@ -60,12 +60,12 @@ public final class LongRun {
     }
 
     /** Statistics per preset, in the order requested. */
-    public List<Row> rows() {
+    public List<PresetRow> rows() {
         return List.copyOf(rows);
     }
 
-    Row row(int place) {
-        return rows.get(place);
+    PresetRow row(int index) {
+        return rows.get(index);
     }
 
     /** The combined coverage of all presets. */
@@ -127,9 +127,9 @@ public final class LongRun {
     }
 
     /** Records one time slice of a preset. */
-    void add(int place, long runs, long nanos, Coverage seen) {
-        Row row = rows.get(place);
-        rows.set(place, new Row(row.preset(), runs, row.steps() + seen.steps(), row.nanos() + nanos));
+    void add(int index, long runs, long nanos, Coverage seen) {
+        PresetRow row = rows.get(index);
+        rows.set(index, new PresetRow(row.preset(), runs, row.steps() + seen.steps(), row.nanos() + nanos));
         coverage.add(seen);
         int last = sessions.size() - 1;
         Session session = sessions.get(last);

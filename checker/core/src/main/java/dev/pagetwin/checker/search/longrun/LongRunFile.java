@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.search.longrun;
 
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.search.Coverage;
@@ -26,7 +27,7 @@ public final class LongRunFile {
     private record Saved(
             String design,
             long seed,
-            List<LongRun.Row> presets,
+            List<PresetRow> presets,
             List<LongRun.Session> sessions,
             List<LongRun.Point> points,
             Map<String, Counts> operations,
@@ -87,7 +88,7 @@ public final class LongRunFile {
         saved.sessions().forEach(s -> checkCounts("sessions", s.steps(), s.nanos(), s.heapAtStart(), s.heapAtEnd()));
         saved.points().forEach(p -> checkCounts("points", p.nanos(), p.steps(), p.reached(), p.heap()));
         Coverage coverage = coverage(saved);
-        long steps = saved.presets().stream().mapToLong(LongRun.Row::steps).sum();
+        long steps = saved.presets().stream().mapToLong(PresetRow::steps).sum();
         if (steps != coverage.steps()) {
             throw new FormatException(
                     "coverage: found " + coverage.steps() + " steps, expected the " + steps + " of its presets");

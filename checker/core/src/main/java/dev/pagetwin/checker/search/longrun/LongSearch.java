@@ -1,72 +1,88 @@
 package dev.pagetwin.checker.search.longrun;
 
+import dev.pagetwin.checker.engine.WorkerPool;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.Limit;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.spec.preset.Preset;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Continues a {@link LongRun}. Threads test the presets in time slices, and progress is saved every minute. Only
- * finished slices count and each preset's runs execute in order, so the saved state always covers a prefix of the runs,
+ * One session of a {@link LongRun}. Threads test the presets in turns, and progress is saved every minute. Only
+ * finished turns count and each preset's runs execute in order, so the saved state always covers a prefix of the runs,
  * regardless of scheduling.
  */
 public final class LongSearch {
-    private static final long STEPS_PER_TURN = 20_000;
+    /** The length of a turn if the budget is in steps. */
+    public static final long STEPS_PER_TURN = 20_000;
+
+    /** Steps per preset after which a gap in coverage is no longer put down to a slow machine. */
+    private static final long COVERAGE_STEPS = 50_000;
+
     private static final long STEPS_PER_LATE_TURN = 1_000;
-    private static final Duration TURN_TIME = Duration.ofMillis(500);
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+
+    /** Short, so that the first presets also run after JIT warm-up. */
+    private static final long NANOS_PER_TURN = 100_000_000;
+
+    /** A preset without swap-out barely exercises saved tags, so it gets less time. */
+    private static final int IDLE_ONE_IN = 8;
+
     private static final Duration UNTIL_SAVED = Duration.ofMinutes(1);
 
     private final List<Turn> turns = new ArrayList<>();
     private final LongRun run;
     private final int threads;
     private final Stop stop;
-    private boolean timed;
-    private long ends;
-    private BooleanSupplier covered = () -> true;
-    private long coverageSteps;
-    private long extraSteps;
-    private @Nullable Stopped stopped;
+    private final long begun = System.nanoTime();
+    private long saved = begun;
 
-    /** The first diverging run and its preset. */
-    public record Stopped(Preset preset, RandomSearch.Found found) {}
+    /** The time limit in nanoseconds, or 0 if the budget is in steps. */
+    private long nanos;
+
+    private BooleanSupplier covered = () -> true;
+    private @Nullable Predicate<RandomSearch.Found> wanted;
+    private long extraSteps;
+    private RandomSearch.@Nullable Found found;
+    private volatile boolean threw;
 
     /** Persists the search's progress. */
     public interface Saver {
+        /** For a search that cannot be resumed. */
+        Saver NONE = run -> {};
+
         /** Saves the complete state. */
         void save(LongRun run) throws IOException;
     }
 
     private static final class Turn {
-        private final Preset preset;
-        private final int place;
+        private final int index;
         private final RandomSearch search;
+
+        /** The relative share of time. */
+        private final int share;
+
         private long left = Long.MAX_VALUE;
-        private boolean taken;
+        private boolean running;
+        private boolean hasRun;
         private boolean late;
 
-        Turn(Preset preset, int place, Design design, long runs) {
-            this.preset = preset;
-            this.place = place;
+        Turn(Preset preset, int index, Design design, long runs) {
+            this.index = index;
             this.search = new RandomSearch(preset, design, Compare.STATE);
+            this.share = design.isStore() && !preset.swapsOut() ? 1 : IDLE_ONE_IN;
             search.skipTo(runs);
         }
     }
@@ -74,111 +90,73 @@ public final class LongSearch {
     /** @param presets the presets of {@code run}, in the same order and adapted to the design */
     public LongSearch(List<Preset> presets, Design design, LongRun run, int threads, Stop stop) {
         for (int i = 0; i < presets.size(); i++) {
-            turns.add(new Turn(presets.get(i), i, design, run.rows().get(i).runs()));
+            turns.add(new Turn(presets.get(i), i, design, run.row(i).runs()));
         }
         this.run = run;
         this.threads = threads;
         this.stop = stop;
     }
 
-    /** Lets a timed search overrun until coverage is complete or every preset has run {@code steps} steps. */
-    public void overrunUntil(BooleanSupplier covered, long steps) {
+    /** Lets a timed search overrun until coverage is complete. The bound is in steps, so machine speed does not decide. */
+    public void overrunUntil(BooleanSupplier covered) {
         this.covered = covered;
-        this.coverageSteps = steps;
     }
 
-    /** The steps of slices that began after the time limit. */
+    /** Continues past the failures that do not match. Every thread calls the predicate. */
+    public void stopOnlyAt(Predicate<RandomSearch.Found> wanted) {
+        this.wanted = wanted;
+    }
+
+    /** The steps that were taken after the time limit to complete coverage. */
     public long extraSteps() {
         return extraSteps;
     }
 
     /** Executes more steps, divided evenly among the presets; returns the first divergence, or null. */
-    public @Nullable Stopped steps(long steps, Progress progress, Saver saver) throws IOException {
+    public RandomSearch.@Nullable Found steps(long steps, Progress progress, Saver saver) throws IOException {
         for (Turn turn : turns) {
-            turn.left = steps / turns.size() + (turn.place < steps % turns.size() ? 1 : 0);
+            turn.left = steps / turns.size() + (turn.index < steps % turns.size() ? 1 : 0);
         }
         long before = run.coverage().steps();
-        return all(
-                () -> {
-                    synchronized (run) {
-                        progress.at("all presets", run.coverage().steps() - before, steps);
-                    }
-                },
-                saver);
+        return session(() -> progress.at("all presets", run.coverage().steps() - before, steps), saver);
     }
 
-    /** Continues for the given time, divided evenly among the presets; returns the first divergence, or null. */
-    public @Nullable Stopped time(Duration time, Progress progress, Saver saver) throws IOException {
-        long begun = System.nanoTime();
-        timed = true;
-        ends = begun + time.toNanos();
-        return all(
-                () -> {
-                    synchronized (run) {
-                        String what = String.format(
-                                Locale.ROOT, "%,d steps", run.coverage().steps());
-                        progress.at(what, System.nanoTime() - begun, time.toNanos());
-                    }
-                },
-                saver);
+    /** Continues for the given time, and for at least one run of each preset; returns the first divergence, or null. */
+    public RandomSearch.@Nullable Found time(Duration time, Progress progress, Saver saver) throws IOException {
+        nanos = Math.max(1, time.toNanos());
+        return session(() -> progress.at(progressText(), elapsed(), nanos), saver);
     }
 
-    private @Nullable Stopped all(Runnable progress, Saver saver) throws IOException {
-        long begun = System.nanoTime();
-        synchronized (run) {
-            run.sessionBegins(heap());
-        }
-        ExecutorService workers = Executors.newFixedThreadPool(threads);
-        try {
-            List<Future<?>> working = new ArrayList<>();
-            for (int i = 0; i < threads; i++) {
-                working.add(workers.submit(this::work));
-            }
-            long saved = begun;
-            for (Future<?> one : working) {
-                while (!isOver(one)) {
-                    progress.run();
-                    if (System.nanoTime() - saved >= UNTIL_SAVED.toNanos()) {
-                        save(begun, saver);
-                        saved = System.nanoTime();
-                    }
-                }
-            }
+    private String progressText() {
+        return String.format(Locale.ROOT, "%,d steps%s", run.coverage().steps(), extraSteps > 0 ? ", completing coverage" : "");
+    }
+
+    private long elapsed() {
+        return System.nanoTime() - begun;
+    }
+
+    private RandomSearch.@Nullable Found session(Runnable progress, Saver saver) throws IOException {
+        run.sessionBegins(heap(saver));
+        progress.run();
+        try (WorkerPool pool = new WorkerPool(threads)) {
+            pool.run(threads, worker -> work(progress, saver));
         } finally {
-            workers.shutdown();
-            save(begun, saver);
+            save(saver);
         }
-        return stopped;
+        return found;
     }
 
-    /** Waits briefly for a worker; returns whether it has finished. */
-    private static boolean isOver(Future<?> worker) {
-        try {
-            worker.get(PROGRESS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-            return true;
-        } catch (TimeoutException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(e);
-        } catch (ExecutionException e) {
-            Unsupported.rethrow(e.getCause());
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw new IllegalStateException(e.getCause());
-        }
+    private synchronized void save(Saver saver) throws IOException {
+        run.updateSession(elapsed(), heap(saver));
+        saver.save(run);
+        saved = System.nanoTime();
     }
 
-    private void save(long begun, Saver saver) throws IOException {
-        synchronized (run) {
-            run.updateSession(System.nanoTime() - begun, heap());
-            saver.save(run);
+    /** Heap use in bytes after garbage collection. Only a saved run reports it. */
+    private static long heap(Saver saver) {
+        if (saver == Saver.NONE) {
+            return 0;
         }
-    }
-
-    /** Heap use in bytes after garbage collection. */
-    private static long heap() {
         System.gc();
         Runtime runtime = Runtime.getRuntime();
         return runtime.totalMemory() - runtime.freeMemory();
@@ -186,56 +164,81 @@ public final class LongSearch {
 
     // ---- worker threads
 
-    private void work() {
-        Turn turn = take();
-        while (turn != null) {
-            long begun = System.nanoTime();
-            Limit limit = Limit.ofTime(TURN_TIME)
-                    .orSteps(Math.min(turn.late ? STEPS_PER_LATE_TURN : STEPS_PER_TURN, turn.left))
-                    .or(stop);
-            RandomSearch.Found found = turn.search.findClearest(run.seed(), limit, Progress.NONE, STEPS_PER_TURN);
-            give(turn, found, System.nanoTime() - begun);
-            turn = take();
+    private void work(Runnable progress, Saver saver) throws IOException {
+        try {
+            for (Turn turn = claim(); turn != null; turn = claim()) {
+                long start = System.nanoTime();
+                RandomSearch.Found failure = search(turn);
+                finish(turn, failure, System.nanoTime() - start, progress, saver);
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            threw = true;
+            throw e;
         }
     }
 
-    /** Claims the idle preset with the least run time; null if there is none or the search is over. */
-    private @Nullable Turn take() {
-        synchronized (run) {
-            boolean late = timed && System.nanoTime() - ends >= 0;
-            if (stopped != null || stop.requested() || (late && covered.getAsBoolean())) {
-                return null;
-            }
-            Turn least = null;
-            for (Turn turn : turns) {
-                boolean waits = !turn.taken
-                        && turn.left > 0
-                        && (!late || run.row(turn.place).steps() < coverageSteps);
-                if (waits
-                        && (least == null
-                                || run.row(turn.place).nanos()
-                                        < run.row(least.place).nanos())) {
-                    least = turn;
-                }
-            }
-            if (least != null) {
-                least.taken = true;
-                least.late = late;
-            }
-            return least;
-        }
+    private RandomSearch.@Nullable Found search(Turn turn) {
+        Limit limit = limit(turn).or(stop);
+        // A timed turn fits only a few runs, so each preset gets its own seed to vary the operation weights.
+        long seed = nanos == 0 ? run.seed() : run.seed() + turn.index;
+        Predicate<RandomSearch.Found> only = wanted;
+        return only == null
+                ? turn.search.findClearest(seed, limit, Progress.NONE, STEPS_PER_TURN)
+                : turn.search.run(seed, limit, Progress.NONE, only);
     }
 
-    private void give(Turn turn, RandomSearch.@Nullable Found found, long nanos) {
-        synchronized (run) {
-            Coverage seen = turn.search.drained();
-            turn.left -= seen.steps();
-            extraSteps += turn.late ? seen.steps() : 0;
-            turn.taken = false;
-            run.add(turn.place, turn.search.runs(), nanos, seen);
-            if (found != null && stopped == null) {
-                stopped = new Stopped(turn.preset, found);
-            }
+    private Limit limit(Turn turn) {
+        if (nanos == 0) {
+            return Limit.ofSteps(Math.min(STEPS_PER_TURN, turn.left));
+        }
+        if (turn.late) {
+            return Limit.ofSteps(STEPS_PER_LATE_TURN);
+        }
+        return Limit.ofTime(Duration.ofNanos(Math.min(NANOS_PER_TURN, nanos / turns.size()) * turn.share / IDLE_ONE_IN));
+    }
+
+    /** Claims the idle preset that is furthest behind; null if there is none or the search is over. */
+    private synchronized @Nullable Turn claim() {
+        if (found != null || threw || stop.requested()) {
+            return null;
+        }
+        boolean late = nanos > 0 && elapsed() >= nanos;
+        boolean overrun = late && !covered.getAsBoolean();
+        Turn next = turns.stream()
+                .filter(turn -> !turn.running && turn.left > 0)
+                .filter(turn -> !late || !turn.hasRun || (overrun && run.row(turn.index).steps() < COVERAGE_STEPS))
+                .min(Comparator.comparingLong(turn -> served(turn, late)))
+                .orElse(null);
+        if (next != null) {
+            next.running = true;
+            next.late = late && next.hasRun;
+        }
+        return next;
+    }
+
+    /** Orders the presets. With a budget in steps this is round robin, so one thread always finds the same failure. */
+    private long served(Turn turn, boolean late) {
+        if (nanos == 0) {
+            return -turn.left;
+        }
+        PresetRow row = run.row(turn.index);
+        return late ? row.steps() : row.nanos() / turn.share;
+    }
+
+    private synchronized void finish(Turn turn, RandomSearch.@Nullable Found failure, long took, Runnable progress, Saver saver)
+            throws IOException {
+        Coverage seen = turn.search.drained();
+        turn.left -= seen.steps();
+        turn.running = false;
+        turn.hasRun = true;
+        extraSteps += turn.late ? seen.steps() : 0;
+        run.add(turn.index, turn.search.runs(), took, seen);
+        if (found == null) {
+            found = failure;
+        }
+        progress.run();
+        if (System.nanoTime() - saved >= UNTIL_SAVED.toNanos()) {
+            save(saver);
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.search.cluster;
 
+import dev.pagetwin.checker.search.PresetRow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -114,7 +115,7 @@ class ShardsTest {
                 assertThat(search.run(2, Limit.ofSteps(Math.min(1_000, left)), Progress.NONE))
                         .isNull();
             }
-            Campaign.Row row = campaign.rows().get(most == 5_000 ? 0 : 1);
+            PresetRow row = campaign.rows().get(most == 5_000 ? 0 : 1);
             assertThat(row.steps()).isEqualTo(search.coverage().steps()).isEqualTo(most);
             assertThat(row.runs()).isEqualTo(search.runs());
             runs += row.runs();
@@ -133,10 +134,10 @@ class ShardsTest {
         RandomSearch search = new RandomSearch(preset, Mte2020Design.POSTED, Compare.STATE);
         RandomSearch.Found here = search.run(1, Limit.ofSteps(20_000), Progress.NONE);
         Campaign campaign = new Campaign(new Copies(shards), posted, List.of(preset), 1);
-        Campaign.Stopped there = campaign.steps(20_000, 20_000, found -> true, Progress.NONE);
+        RandomSearch.Found there = campaign.steps(20_000, 20_000, found -> true, Progress.NONE);
         assertThat(there).isNotNull();
         assertThat(here).isNotNull();
-        assertThat(there.found().ops()).isEqualTo(here.ops());
+        assertThat(there.ops()).isEqualTo(here.ops());
         assertThat(campaign.coverage().steps()).isEqualTo(search.coverage().steps());
         assertThat(campaign.rows().get(0).runs()).isEqualTo(search.runs());
     }

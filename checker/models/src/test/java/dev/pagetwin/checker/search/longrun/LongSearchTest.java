@@ -88,10 +88,10 @@ class LongSearchTest {
         LongRun run = LongRun.begun(bug.design().name(), 7, List.of("tiny-unuse"));
         List<Long> saved = new ArrayList<>();
         LongSearch search = new LongSearch(List.of(preset("tiny-unuse")), bug.design(), run, 2, Stop.NEVER);
-        LongSearch.Stopped stopped = search.steps(
+        RandomSearch.Found stopped = search.steps(
                 1_000_000, Progress.NONE, r -> saved.add(r.coverage().steps()));
         assertThat(stopped).isNotNull();
-        assertThat(stopped.found().divergence().broken()).contains("ProgramReadsItsTags");
+        assertThat(stopped.divergence().broken()).contains("ProgramReadsItsTags");
         assertThat(saved).last().isEqualTo(run.coverage().steps());
         assertThat(run.coverage().steps()).isPositive().isLessThan(1_000_000);
     }
