@@ -6,5 +6,7 @@ public interface Id {
     int index();
 
     /** The name in counterexample files: {@code A}, {@code v0}, {@code p0}, {@code s0}. */
-    String symbol();
+    default String symbol() {
+return toString();
+}
 }

@@ -17,12 +17,9 @@ public record MmId(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return String.valueOf((char) ('A' + index));
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

@@ -22,12 +22,9 @@ public record Offset(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return "o" + index;
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

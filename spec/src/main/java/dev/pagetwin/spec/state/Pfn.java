@@ -22,12 +22,9 @@ public record Pfn(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return "p" + index;
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

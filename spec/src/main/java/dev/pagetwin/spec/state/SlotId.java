@@ -22,12 +22,9 @@ public record SlotId(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return "s" + index;
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

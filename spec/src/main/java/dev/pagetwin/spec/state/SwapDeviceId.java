@@ -20,12 +20,9 @@ public record SwapDeviceId(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return String.valueOf(index);
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

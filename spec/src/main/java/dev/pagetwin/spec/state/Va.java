@@ -22,12 +22,9 @@ public record Va(int index) implements Id {
     }
 
     @Override
-    public String symbol() {
+    public String toString() {
         return "v" + index;
     }
 
-    @Override
-    public String toString() {
-        return symbol();
-    }
+
 }

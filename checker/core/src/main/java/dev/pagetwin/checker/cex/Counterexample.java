@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cex;
 
+import java.util.function.Consumer;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
@@ -185,21 +186,10 @@ public record Counterexample(
 
     /** A copy with another id and title. */
     public Counterexample named(String newId, String newTitle) {
-        return new Counterexample(
-                newId,
-                newTitle,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                minimal,
-                source,
-                description,
-                steps,
-                divergence,
-                end,
-                why);
+        return with(copy -> {
+copy.id = newId;
+copy.title = newTitle;
+});
     }
 
     /** All steps, including those after the divergence. */
@@ -211,97 +201,30 @@ public record Counterexample(
 
     /** A copy with this user-visible effect. */
     public Counterexample withEnd(@Nullable End value) {
-        return new Counterexample(
-                id,
-                title,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                minimal,
-                source,
-                description,
-                steps,
-                divergence,
-                value,
-                why);
+        return with(copy -> copy.end = value);
     }
 
     /** A copy with this description and root cause. */
     public Counterexample withDescription(List<String> newDescription, String newWhy) {
-        return new Counterexample(
-                id,
-                title,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                minimal,
-                source,
-                newDescription,
-                steps,
-                divergence,
-                end,
-                newWhy);
+        return with(copy -> {
+copy.description = newDescription;
+copy.why = newWhy;
+});
     }
 
     /** A copy for this seeded bug, or for the unmodified design if null. */
     public Counterexample withBug(@Nullable String value) {
-        return new Counterexample(
-                id,
-                title,
-                design,
-                value,
-                preset,
-                bounds,
-                compare,
-                minimal,
-                source,
-                description,
-                steps,
-                divergence,
-                end,
-                why);
+        return with(copy -> copy.bug = value);
     }
 
     /** A copy with this minimality guarantee. */
     public Counterexample withMinimal(Minimal value) {
-        return new Counterexample(
-                id,
-                title,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                value,
-                source,
-                description,
-                steps,
-                divergence,
-                end,
-                why);
+        return with(copy -> copy.minimal = value);
     }
 
     /** A copy with this {@code source} field. */
     public Counterexample withSource(String value) {
-        return new Counterexample(
-                id,
-                title,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                minimal,
-                value,
-                description,
-                steps,
-                divergence,
-                end,
-                why);
+        return with(copy -> copy.source = value);
     }
 
     /**
@@ -314,20 +237,31 @@ public record Counterexample(
         if (found == null) {
             throw new IllegalArgumentException("the run did not diverge");
         }
-        return new Counterexample(
-                id,
-                title,
-                design,
-                bug,
-                preset,
-                bounds,
-                compare,
-                newMinimal,
-                source,
-                description,
-                steps(run),
-                found,
-                null,
-                why);
+        return with(copy -> {
+copy.minimal = newMinimal;
+copy.steps = steps(run);
+copy.divergence = found;
+copy.end = null;
+});
     }
+
+private Counterexample with(Consumer<Copy> change) {
+Copy copy = new Copy();
+change.accept(copy);
+return new Counterexample(copy.id, copy.title, design, copy.bug, preset, bounds, compare, copy.minimal, copy.source, copy.description, copy.steps, copy.divergence, copy.end, copy.why);
+}
+
+/** The components that a copy may change. */
+private final class Copy {
+private String id = Counterexample.this.id;
+private String title = Counterexample.this.title;
+private @Nullable String bug = Counterexample.this.bug;
+private Minimal minimal = Counterexample.this.minimal;
+private String source = Counterexample.this.source;
+private List<String> description = Counterexample.this.description;
+private List<Step> steps = Counterexample.this.steps;
+private Divergence divergence = Counterexample.this.divergence;
+private @Nullable End end = Counterexample.this.end;
+private String why = Counterexample.this.why;
+}
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.audit;
 
+import dev.pagetwin.checker.text.Phrases;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
@@ -132,9 +133,7 @@ public record BlindSpots(
                         Locale.ROOT, "%.1f%%", 100.0 * (known - blind(group).size()) / known);
     }
 
-    private static String counted(int n, String what) {
-        return n + " " + what + (n == 1 ? "" : "s");
-    }
+
 
     private static String number(long n) {
         return String.format(Locale.ROOT, "%,d", n);
@@ -143,13 +142,13 @@ public record BlindSpots(
     /** The text report: coverage tables and the names of uncovered points. */
     public List<String> lines(Colours paint) {
         List<String> lines = new ArrayList<>();
-        lines.add("random: " + number(steps) + " steps in " + counted(presets, "preset") + ", seed " + seed);
+        lines.add("random: " + number(steps) + " steps in " + Phrases.count(presets, "preset") + ", seed " + seed);
         if (!explored.isEmpty()) {
             long states =
                     explored.stream().mapToLong(CoverageModel.Reachable::states).sum();
             long whole =
                     explored.stream().filter(CoverageModel.Reachable::exhausted).count();
-            lines.add("exhaustive: " + number(states) + " states in " + counted(explored.size(), "preset") + ", "
+            lines.add("exhaustive: " + number(states) + " states in " + Phrases.count(explored.size(), "preset") + ", "
                     + whole + " of them exhausted; a pair is two consecutive steps");
         }
         lines.add("");
