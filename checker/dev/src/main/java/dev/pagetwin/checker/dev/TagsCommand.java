@@ -23,8 +23,8 @@ import picocli.CommandLine.Option;
         name = "tags",
         header = "Benchmark the stores for saved tags.",
         description = "Reports bytes per page, index included, and median save and restore times for each store "
-                + "and tag distribution. The spilling store keeps a quarter of the tags in memory. map and "
-                + "probed are baselines with one buffer per page.",
+                + "and tag distribution. The spilling store keeps a quarter of the tags in memory. map is "
++ "the baseline, with one buffer per page.",
         footer = {"", "Example:", "  pagetwin-dev tags --pages 20000 --seed 1"})
 final class TagsCommand extends Command {
     @Option(

@@ -30,8 +30,7 @@ public final class StoreCosts {
             new Store("slab", (tagBytes, pages) -> new SlabTagStore(tagBytes)),
             new Store("compressed", (tagBytes, pages) -> new CompressedTagStore(tagBytes)),
             new Store("spilled", StoreCosts::spilled),
-            new Store("map", (tagBytes, pages) -> new MapTagStore(tagBytes)),
-            new Store("probed", (tagBytes, pages) -> new LinearProbingStore(tagBytes)));
+            new Store("map", (tagBytes, pages) -> new MapTagStore(tagBytes)));
 
     private static SavedTagStore spilled(int tagBytes, int pages) {
         return new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) pages / 4 * tagBytes);

@@ -35,27 +35,22 @@ class TagsCommandTest {
                         "all-zero compressed 8.8 7% -",
                         "all-zero spilled 47.6 37% 96.0",
                         "all-zero map 183.3 143% -",
-                        "all-zero probed 163.7 128% -",
                         "one-tag slab 138.5 108% -",
                         "one-tag compressed 8.8 7% -",
                         "one-tag spilled 47.6 37% 96.0",
                         "one-tag map 183.3 143% -",
-                        "one-tag probed 163.7 128% -",
                         "scudo slab 138.5 108% -",
                         "scudo compressed 52.7 41% -",
                         "scudo spilled 47.6 37% 96.0",
                         "scudo map 183.3 143% -",
-                        "scudo probed 163.7 128% -",
                         "stack slab 138.5 108% -",
                         "stack compressed 40.0 31% -",
                         "stack spilled 47.6 37% 96.0",
                         "stack map 183.3 143% -",
-                        "stack probed 163.7 128% -",
                         "adversarial slab 138.5 108% -",
                         "adversarial compressed 138.5 108% -",
                         "adversarial spilled 47.6 37% 96.0",
-                        "adversarial map 183.3 143% -",
-                        "adversarial probed 163.7 128% -");
+                        "adversarial map 183.3 143% -");
     }
 
     /** The first five words of a row. */
@@ -72,9 +67,9 @@ class TagsCommandTest {
         assertThat(json.keySet()).containsExactly("seed", "pages", "rawBytes", "rounds", "stores", "timing");
         assertThat(json.get("rawBytes").getAsInt()).isEqualTo(2048);
         assertThat(StreamSupport.stream(json.getAsJsonArray("stores").spliterator(), false))
-                .hasSize(25)
+                .hasSize(20)
                 .allMatch(row -> row.getAsJsonObject().get("bytes").getAsLong() > 0);
-        assertThat(json.getAsJsonObject("timing").getAsJsonArray("stores")).hasSize(25);
+        assertThat(json.getAsJsonObject("timing").getAsJsonArray("stores")).hasSize(20);
     }
 
     @Test

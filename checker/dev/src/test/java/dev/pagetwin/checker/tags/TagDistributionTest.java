@@ -107,26 +107,5 @@ class TagDistributionTest {
         assertThat(lengths.keySet()).allMatch(length -> length <= 64);
     }
 
-    @Test
-    void theProbedBaselineIsAMap() {
-        Random random = new Random(4);
-        LinearProbingStore records = new LinearProbingStore(2);
-        Map<Long, byte[]> expected = new HashMap<>();
-        byte[] out = new byte[2];
-        for (int step = 0; step < 50_000; step++) {
-            long key = random.nextInt(200);
-            if (random.nextBoolean()) {
-                byte[] packed = {(byte) step, (byte) (step >> 8)};
-                records.put(key, packed);
-                expected.put(key, packed);
-            } else if (random.nextBoolean()) {
-                records.remove(key);
-                expected.remove(key);
-            }
-            byte[] want = expected.get(key);
-            assertThat(records.get(key, out)).isEqualTo(want != null);
-            assertThat(want == null || java.util.Arrays.equals(want, out)).isTrue();
-            assertThat(records.size()).isEqualTo(expected.size());
-        }
-    }
+
 }
