@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /** Keeps the tags of a swapped-out page by its slot, until the slot is free. */
 public class SlotTags extends Mte {
-    private final TreeMap<Integer, byte[]> records = new TreeMap<>();
+    private final TreeMap<Integer, byte[]> savedTags = new TreeMap<>();
 
     @Override
     public boolean prepareToSwap(int pfn, int slot) {
@@ -18,7 +18,7 @@ public class SlotTags extends Mte {
             return false;
         }
         env().readTags(pfn, tags);
-        free(records.put(slot, tags));
+        free(savedTags.put(slot, tags));
         return true;
     }
 
@@ -31,7 +31,7 @@ public class SlotTags extends Mte {
 
     @Override
     public void swapRestore(int slot, int pfn) {
-        byte[] tags = records.get(slot);
+        byte[] tags = savedTags.get(slot);
         if (tags != null && env().tryTagLock(pfn)) {
             env().writeTags(pfn, tags);
             env().setTagged(pfn);
@@ -40,20 +40,20 @@ public class SlotTags extends Mte {
 
     @Override
     public void swapInvalidatePage(int slot) {
-        free(records.remove(slot));
+        free(savedTags.remove(slot));
     }
 
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
         for (int slot = first; slot < first + env().geometry().slotsPerDevice(); slot++) {
-            free(records.remove(slot));
+            free(savedTags.remove(slot));
         }
     }
 
     @Override
     public boolean expectedTags(int mm, int va, int slot, byte[] out) {
-        byte[] tags = records.get(slot);
+        byte[] tags = savedTags.get(slot);
         for (int g = 0; tags != null && g < out.length; g++) {
             out[g] = (byte) (tags[g / 2] >> 4 * (g % 2) & 15);
         }
@@ -62,7 +62,7 @@ public class SlotTags extends Mte {
 
     @Override
     public void leakedTags(Consumer<String> report) {
-        records.keySet().stream()
+        savedTags.keySet().stream()
                 .filter(slot -> env().slotFree(slot))
                 .forEach(slot -> report.accept("saved tags of slot s" + slot + ", which is free"));
     }
@@ -75,9 +75,9 @@ public class SlotTags extends Mte {
     @Override
     public long[] save() {
         int width = 1 + env().geometry().tagBytes();
-        long[] saved = new long[records.size() * width];
+        long[] saved = new long[savedTags.size() * width];
         int at = 0;
-        for (var entry : records.entrySet()) {
+        for (var entry : savedTags.entrySet()) {
             saved[at] = entry.getKey();
             for (int i = 1; i < width; i++) {
                 saved[at + i] = entry.getValue()[i - 1];
@@ -90,13 +90,13 @@ public class SlotTags extends Mte {
     @Override
     public void load(long[] saved) {
         int width = 1 + env().geometry().tagBytes();
-        records.clear();
+        savedTags.clear();
         for (int at = 0; at < saved.length; at += width) {
             byte[] tags = env().allocateTagStorage();
             for (int i = 1; i < width; i++) {
                 tags[i - 1] = (byte) saved[at + i];
             }
-            records.put((int) saved[at], tags);
+            savedTags.put((int) saved[at], tags);
         }
     }
 }

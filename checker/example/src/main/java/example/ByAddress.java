@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /** Saves a swapped-out page's tags by virtual address at unmap, and restores them on a fault. */
 public class ByAddress extends Mte {
-    private final TreeMap<String, byte[]> records = new TreeMap<>();
+    private final TreeMap<String, byte[]> saved = new TreeMap<>();
 
     @Override
     public boolean savesAtUnmap() {
@@ -19,19 +19,19 @@ public class ByAddress extends Mte {
         if (!env().allocTagBuffer()) return false;
         byte[] tags = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, tags);
-        records.put(mm + ":" + va, tags);
+        saved.put(mm + ":" + va, tags);
         return true;
     }
 
     @Override
     public void doSwapPage(int mm, int va, long newPte, int slot, int pfn) {
-        byte[] tags = records.remove(mm + ":" + va);
+        byte[] tags = saved.remove(mm + ":" + va);
         if (tags != null) env().writeTags(pfn, tags);
     }
 
     @Override
     public boolean expectedTags(int mm, int va, int slot, byte[] out) {
-        byte[] tags = records.get(mm + ":" + va);
+        byte[] tags = saved.get(mm + ":" + va);
         for (int g = 0; tags != null && g < out.length; g++) out[g] = (byte) (tags[g / 2] >> 4 * (g % 2) & 15);
         return tags != null;
     }
@@ -49,7 +49,7 @@ public class ByAddress extends Mte {
 
     @Override
     public void swapInvalidateArea(int type) {
-        records.clear();
+        saved.clear();
     }
 
     @Override

@@ -95,7 +95,7 @@ class KernelTest {
 
     @ParameterizedTest
     @MethodSource("setups")
-    void whatHappensAfterASnapshotHappensAgainAfterItsReturn(Setup setup) {
+    void stepsRepeatAfterRestoringASnapshot(Setup setup) {
         Kernel k = setup.boot();
         for (int seed = 0; seed < 50; seed++) {
             new RandomSteps(setup.geometry(), seed).run(k, 200);

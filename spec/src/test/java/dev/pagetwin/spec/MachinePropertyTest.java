@@ -194,7 +194,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "7", tries = 150, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void whatTheKernelDoesOnItsOwnIsInvisibleToPrograms(@ForAll("walks") Walk walk) {
+    void backgroundWorkIsInvisibleToPrograms(@ForAll("walks") Walk walk) {
         for (int i = 0; i < STEPS; i++) {
             Machine before = walk.machine();
             Op op = walk.step();

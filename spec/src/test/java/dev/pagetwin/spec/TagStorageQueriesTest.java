@@ -128,7 +128,7 @@ class TagStorageQueriesTest {
     }
 
     @Test
-    void whatIsThereAtTheFirstTaggedVmaHasToMoveFirst() {
+    void dataMustLeaveTagStorageForTheFirstTaggedVma() {
         Scenario waits = boot(Claim.WHEN_TAGGED, 10, PLAIN).untagged(B, V0, P8).tagged(A, V0, P0);
         assertThat(waits.machine().mm(A).presentAt(V0).waits()).isTrue();
         Scenario gone = waits.then(new Storage.Reserve(A, V0))

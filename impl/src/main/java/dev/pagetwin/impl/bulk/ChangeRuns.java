@@ -26,8 +26,8 @@ final class ChangeRuns extends PteRuns {
 
     /** Applies the VMA's protection to present PTEs, initialising tags as needed. Returns the number processed. */
     int protect(Mprotect path, int mm, @VpnNo int va, int most) {
-        int at = tables.place(mm, va);
-        int n = k.mms.alike(mm, va, room(at, most));
+        int at = tables.index(mm, va);
+        int n = k.mms.vmaRunLength(mm, va, room(at, most));
         byte vma = k.mms.vma(mm, va);
         boolean quick = hookAffectsTaggedOnly();
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
@@ -104,9 +104,9 @@ final class ChangeRuns extends PteRuns {
     // ---- mremap
 
     /** Moves PTEs of one kind to an empty destination. Returns the number moved. */
-    int move(int mm, @VpnNo int va, @VpnNo int place, int most) {
-        int from = tables.place(mm, va);
-        int to = tables.place(mm, place);
+    int move(int mm, @VpnNo int va, @VpnNo int destination, int most) {
+        int from = tables.index(mm, va);
+        int to = tables.index(mm, destination);
         int n = room(to, room(from, most));
         boolean pins = !k.mms.noPins();
         long first = words[from];
@@ -116,12 +116,12 @@ final class ChangeRuns extends PteRuns {
         }
         int i = 0;
         if (!pins && moveIdle && (swapped || frames.noneLarge())) {
-            i = swapped ? swapRunLength(words, from, n, first) : alike(words, from, n, PteCodec.kind(first));
+            i = swapped ? swapRunLength(words, from, n, first) : kindRunLength(words, from, n, PteCodec.kind(first));
             i = countBatched(empty(words, to, i));
             System.arraycopy(words, from, words, to, i);
             Arrays.fill(words, from, from + i, PteCodec.NONE);
         }
-        while (i < n && moveOne(mm, Ids.vpn(va + i), Ids.vpn(place + i), swapped, pins)) {
+        while (i < n && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, pins)) {
             i++;
         }
         tables.changedAll(from, first, PteCodec.NONE, i);
@@ -130,7 +130,7 @@ final class ChangeRuns extends PteRuns {
     }
 
     /** The number of consecutive PTEs of this {@link PteCodec#kind}. */
-    private static int alike(long[] words, int at, int n, long kind) {
+    private static int kindRunLength(long[] words, int at, int n, long kind) {
         int i = 0;
         while (i < n && PteCodec.kind(words[at + i]) == kind) {
             i++;
@@ -154,9 +154,9 @@ final class ChangeRuns extends PteRuns {
         return i;
     }
 
-    private boolean moveOne(int mm, @VpnNo int va, @VpnNo int place, boolean swapped, boolean pins) {
-        int from = tables.place(mm, va);
-        int to = tables.place(mm, place);
+    private boolean moveOne(int mm, @VpnNo int va, @VpnNo int destination, boolean swapped, boolean pins) {
+        int from = tables.index(mm, va);
+        int to = tables.index(mm, destination);
         long pte = PteCodec.canonical(words[from]);
         boolean moves = swapped ? PteCodec.isSwap(pte) : ordinary(pte) && frames.order(PteCodec.pfn(pte)) == 0;
         if (!moves || words[to] != PteCodec.NONE) {
@@ -168,7 +168,7 @@ final class ChangeRuns extends PteRuns {
             k.mms.displacePin(mm, va);
         }
         if (!moveIdle) {
-            k.arch.movePte(mm, va, place, pte);
+            k.arch.movePte(mm, va, destination, pte);
         }
         return true;
     }

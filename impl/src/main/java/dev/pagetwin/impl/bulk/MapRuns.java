@@ -25,8 +25,8 @@ final class MapRuns extends PteRuns {
 
     /** Copies present PTEs and swap entries of private VMAs to the child's empty PTEs. Returns the number copied. */
     int fork(int mm, int child, @VpnNo int va, int most) {
-        int from = tables.place(mm, va);
-        int to = tables.place(child, va);
+        int from = tables.index(mm, va);
+        int to = tables.index(child, va);
         int n = k.mms.copied(mm, va, room(to, room(from, most)));
         long first = words[from];
         if (PteCodec.isSwap(first)) {
@@ -90,8 +90,8 @@ final class MapRuns extends PteRuns {
     }
 
     private int forkSwapped(int mm, int child, @VpnNo int va, int n) {
-        int from = tables.place(mm, va);
-        int to = tables.place(child, va);
+        int from = tables.index(mm, va);
+        int to = tables.index(child, va);
         long first = words[from];
         int i = 0;
         for (; i < n; i++) {
@@ -114,8 +114,8 @@ final class MapRuns extends PteRuns {
 
     /** Faults in and writes consecutive frames at empty PTEs of a writable VMA. Returns the number of pages. */
     int populate(int mm, @VpnNo int va, int most, @PfnNo int page, int value) {
-        int at = tables.place(mm, va);
-        int n = k.mms.alike(mm, va, room(at, most));
+        int at = tables.index(mm, va);
+        int n = k.mms.vmaRunLength(mm, va, room(at, most));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
         long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, true);
@@ -154,7 +154,7 @@ final class MapRuns extends PteRuns {
     }
 
     private boolean populateOne(int mm, @VpnNo int va, long pte, int value) {
-        int at = tables.place(mm, va);
+        int at = tables.index(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         if (words[at] != PteCodec.NONE || !frames.free(pfn)) {
             return false;

@@ -43,7 +43,7 @@ abstract class PteRuns {
     final boolean setPteInitsTags;
 
     /** The number of PTEs processed by the fast loops. */
-    private long alike;
+    private long batchedPtes;
 
     PteRuns(Core k, Set<Guarantee> design) {
         this.k = k;
@@ -58,12 +58,12 @@ abstract class PteRuns {
 
     /** Counts PTEs processed by a fast loop, and returns the argument. */
     final int countBatched(int entries) {
-        alike += entries;
+        batchedPtes += entries;
         return entries;
     }
 
-    final long alike() {
-        return alike;
+    final long batchedPtes() {
+        return batchedPtes;
     }
 
     /** The number of PTEs from {@code at} to the end of its {@link PageTables#BLOCK}, capped at {@code most}. */

@@ -49,8 +49,8 @@ final class SwapInRuns extends PteRuns {
         if (!may) {
             return 0;
         }
-        int at = tables.place(mm, va);
-        int n = k.mms.alike(mm, va, room(at, most));
+        int at = tables.index(mm, va);
+        int n = k.mms.vmaRunLength(mm, va, room(at, most));
         long first = words[at];
         long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
         boolean exposes = setPteInitsTags && PteCodec.exposesTags(entry);
@@ -185,7 +185,7 @@ final class SwapInRuns extends PteRuns {
         frames.setData(pfn, swap.data(slot));
         k.arch.swapCacheRead(slot, pfn);
         long pte = k.mapping.swappedIn(mm, va, pfn);
-        int at = tables.place(mm, va);
+        int at = tables.index(mm, va);
         long was = words[at];
         frames.setAnonExclusive(pfn, PteCodec.swapExclusive(was));
         k.arch.swapRestoreFolio(slot, pfn, 1);

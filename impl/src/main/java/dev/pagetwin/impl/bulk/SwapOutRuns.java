@@ -51,10 +51,10 @@ final class SwapOutRuns extends PteRuns {
         if (!may) {
             return 0;
         }
-        int at = tables.place(mm, va);
+        int at = tables.index(mm, va);
         int device = k.geometry.swapDeviceOf(slot);
         int slots = k.geometry.firstSlot(device) + k.geometry.slotsPerDevice() - slot;
-        int n = k.mms.alike(mm, va, room(at, Math.min(most, slots)));
+        int n = k.mms.vmaRunLength(mm, va, room(at, Math.min(most, slots)));
         long first = words[at];
         int i = 0;
         while (i < n) {
@@ -142,7 +142,7 @@ final class SwapOutRuns extends PteRuns {
             return true;
         }
         swap.duplicate(slot);
-        replace(tables.place(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
+        replace(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
         written(pfn, slot);
         return true;
     }

@@ -22,7 +22,7 @@ final class ZapRuns extends PteRuns {
 
     /** Zaps PTEs and releases their pages or slots. Returns the number zapped. */
     int zap(int mm, @VpnNo int va, int most) {
-        int at = tables.place(mm, va);
+        int at = tables.index(mm, va);
         int n = room(at, most);
         boolean pins = !k.mms.noPins();
         long first = words[at];

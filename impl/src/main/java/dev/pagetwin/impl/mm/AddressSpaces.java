@@ -101,7 +101,7 @@ public final class AddressSpaces {
     }
 
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code most}. */
-    public int alike(int mm, @VpnNo int va, int most) {
+    public int vmaRunLength(int mm, @VpnNo int va, int most) {
         int at = mm * vas + va;
         int differs = Arrays.mismatch(vmas, at, at + most - 1, vmas, at + 1, at + most);
         return differs < 0 ? most : differs + 1;
@@ -111,7 +111,7 @@ public final class AddressSpaces {
     public int copied(int mm, @VpnNo int va, int most) {
         int n = 0;
         while (n < most && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
-            n += alike(mm, Ids.vpn(va + n), most - n);
+            n += vmaRunLength(mm, Ids.vpn(va + n), most - n);
         }
         return n;
     }
@@ -146,7 +146,7 @@ public final class AddressSpaces {
     public void removeVmas(int mm, int first, int count) {
         int at = mm * vas + first;
         for (int i = 0, n; i < count; i += n) {
-            n = alike(mm, Ids.vpn(first + i), count - i);
+            n = vmaRunLength(mm, Ids.vpn(first + i), count - i);
             tagged[mm] -= VmaFlags.mte(vmas[at + i]) ? n : 0;
         }
         if (count > 0) {
@@ -176,7 +176,7 @@ public final class AddressSpaces {
             offsets.copy(mm * vas, child * vas, vas);
         }
         for (int va = 0, n; va < vas; va += n) {
-            n = alike(child, Ids.vpn(va), vas - va);
+            n = vmaRunLength(child, Ids.vpn(va), vas - va);
             byte flags = vma(child, Ids.vpn(va));
             if (VmaFlags.dontCopy(flags)) {
                 removeVmas(child, va, n);

@@ -94,15 +94,15 @@ public final class Calls {
     }
 
     /**
-     * Records an mremap of {@code pages} pages at {@code at} to {@code newSize} pages at {@code place}.
+     * Records an mremap of {@code pages} pages at {@code at} to {@code newSize} pages at {@code destination}.
      *
      * @param next the next PTE to move, or {@link Ids#NO_VPN} while unmapping the destination and truncated tail
      * @param back whether a failed call is rolling back
      */
-    public void move(int mm, @VpnNo int at, int pages, @VpnNo int place, int newSize, @VpnNo int next, boolean back) {
+    public void move(int mm, @VpnNo int at, int pages, @VpnNo int destination, int newSize, @VpnNo int next, boolean back) {
         begin(mm, CallKind.MOVING, at);
         len[mm] = pages;
-        to[mm] = place;
+        to[mm] = destination;
         size[mm] = newSize;
         last[mm] = next;
         flag[mm] = (byte) (back ? 1 : 0);

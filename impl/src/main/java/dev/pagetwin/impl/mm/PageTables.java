@@ -344,7 +344,7 @@ public class PageTables {
     }
 
     /** The index of a PTE in {@link #words}. */
-    public final int place(int mm, @VpnNo int va) {
+    public final int index(int mm, @VpnNo int va) {
         return at(mm, va);
     }
 

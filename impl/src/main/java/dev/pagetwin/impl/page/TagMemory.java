@@ -35,7 +35,7 @@ public final class TagMemory {
     private final int[] where;
 
     /** A uniformly tagged page for each tag value. */
-    private final byte[][] alike;
+    private final byte[][] uniformPages;
 
     private final int chunkShift;
     private byte[][] chunks = new byte[0][];
@@ -55,10 +55,10 @@ public final class TagMemory {
         flat = new byte[direct ? Math.multiplyExact(frames, tagBytes) : 0];
         where = new int[direct ? 0 : frames];
         Arrays.fill(where, ~0);
-        alike = new byte[direct ? 0 : 16][tagBytes];
-        for (int tag = 0; tag < alike.length; tag++) {
+        uniformPages = new byte[direct ? 0 : 16][tagBytes];
+        for (int tag = 0; tag < uniformPages.length; tag++) {
             for (int granule = 0; granule < granules; granule++) {
-                NibbleTags.set(alike[tag], 0, granule, tag);
+                NibbleTags.set(uniformPages[tag], 0, granule, tag);
             }
         }
         chunkShift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK / tagBytes));
@@ -97,7 +97,7 @@ public final class TagMemory {
         }
         int object = where[pfn];
         if (object < 0) {
-            System.arraycopy(alike[~object], 0, packed, 0, tagBytes);
+            System.arraycopy(uniformPages[~object], 0, packed, 0, tagBytes);
         } else {
             System.arraycopy(chunk(object), base(object), packed, 0, tagBytes);
         }
@@ -145,7 +145,7 @@ public final class TagMemory {
     }
 
     private boolean isUniform(byte[] packed, int from, int tag) {
-        return Arrays.equals(packed, from, from + tagBytes, alike[tag], 0, tagBytes);
+        return Arrays.equals(packed, from, from + tagBytes, uniformPages[tag], 0, tagBytes);
     }
 
     // ---- the slab
@@ -163,7 +163,7 @@ public final class TagMemory {
         int tag = ~where[pfn];
         int object = objectFor(pfn);
         if (tag >= 0) {
-            System.arraycopy(alike[tag], 0, chunk(object), base(object), tagBytes);
+            System.arraycopy(uniformPages[tag], 0, chunk(object), base(object), tagBytes);
         }
         return object;
     }

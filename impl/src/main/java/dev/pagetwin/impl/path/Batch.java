@@ -54,12 +54,12 @@ public class Batch extends KernelPath {
         long pte = k.mms.word(mm, page);
         long expected = PteCodec.advance(first, n);
         return !k.mms.leaf(mm, page)
-                && (write ? alike(pte, expected) : alike(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected)))
+                && (write ? matches(pte, expected) : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected)))
                 && k.mms.vma(mm, page) == k.mms.vma(mm, va);
     }
 
     /** Whether two PTEs match, ignoring young, dirty and {@code PTE_CONT}. */
-    protected boolean alike(long pte, long expected) {
+    protected boolean matches(long pte, long expected) {
         return PteCodec.common(pte) == PteCodec.common(expected);
     }
 

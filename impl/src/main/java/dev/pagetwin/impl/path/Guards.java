@@ -69,7 +69,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        for (int i = 0; i < len; i += k.mms.alike(mm, Ids.vpn(va + i), len - i)) {
+        for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
             if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.NOT_MAPPED;
             }
@@ -133,7 +133,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
-        boolean none = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.alike(mm, va, len) == len;
+        boolean none = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
         return none ? null : Rejection.ALREADY_MAPPED;
     }
 

@@ -35,7 +35,7 @@ public class Mprotect extends KernelPath {
 
     /** Updates consecutive pages with equal VMA flags. Returns their number. */
     private int changeVmas(int mm, @VpnNo int va, int most, Prot prot, boolean mte) {
-        int n = k.mms.alike(mm, va, most);
+        int n = k.mms.vmaRunLength(mm, va, most);
         k.mms.setVmas(mm, va, n, changed(k.mms.vma(mm, va), prot, mte));
         return n;
     }

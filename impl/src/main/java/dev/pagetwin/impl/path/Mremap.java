@@ -64,7 +64,7 @@ public class Mremap extends KernelPath {
         if (off >= 0 && !k.guards.inFile(off, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        int first = off < 0 ? k.mms.alike(mm, va, Math.min(len, size)) : 1;
+        int first = off < 0 ? k.mms.vmaRunLength(mm, va, Math.min(len, size)) : 1;
         for (int i = va + first; i < va + Math.min(len, size); i++) {
             if (!continues(mm, va, Ids.vpn(i))) {
                 return Rejection.SPANS_VMAS;

@@ -152,7 +152,7 @@ public class Pmd extends KernelPath {
     }
 
     private void splitAtVmaBoundary(int mm, @VpnNo int va) {
-        if (k.mms.leaf(mm, va) && k.mms.alike(mm, k.mms.leafStart(va), pages()) < pages()) {
+        if (k.mms.leaf(mm, va) && k.mms.vmaRunLength(mm, k.mms.leafStart(va), pages()) < pages()) {
             splitPmd(mm, va);
         }
     }

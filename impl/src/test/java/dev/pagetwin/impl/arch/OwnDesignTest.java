@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 class OwnDesignTest {
     /** The smallest store that keeps its promises. */
     public static class OwnStore extends Mte {
-        private final Map<Integer, byte[]> records = new HashMap<>();
+        private final Map<Integer, byte[]> saved = new HashMap<>();
 
         @Override
         public boolean prepareToSwap(int pfn, int slot) {
             if (env().tagged(pfn) && env().allocTagBuffer()) {
                 env().readTags(
                                 pfn,
-                                records.computeIfAbsent(
+                                saved.computeIfAbsent(
                                         slot, s -> new byte[env().geometry().tagBytes()]));
                 return true;
             }
@@ -35,33 +35,33 @@ class OwnDesignTest {
 
         @Override
         public void swapRestore(int slot, int pfn) {
-            if (records.containsKey(slot) && env().tryTagLock(pfn)) {
-                env().writeTags(pfn, records.get(slot));
+            if (saved.containsKey(slot) && env().tryTagLock(pfn)) {
+                env().writeTags(pfn, saved.get(slot));
                 env().setTagged(pfn);
             }
         }
 
         @Override
         public void swapInvalidatePage(int slot) {
-            records.remove(slot);
+            saved.remove(slot);
         }
 
         @Override
         public void swapInvalidateArea(int type) {
-            records.clear();
+            saved.clear();
         }
 
         @Override
         public boolean expectedTags(int mm, int va, int slot, byte[] tagsOut) {
-            if (records.containsKey(slot)) {
-                NibbleTags.unpack(records.get(slot), 0, tagsOut);
+            if (saved.containsKey(slot)) {
+                NibbleTags.unpack(saved.get(slot), 0, tagsOut);
             }
-            return records.containsKey(slot);
+            return saved.containsKey(slot);
         }
 
         @Override
         public void leakedTags(Consumer<String> report) {
-            records.keySet().stream().filter(env()::slotFree).sorted().forEach(slot -> report.accept("slot " + slot));
+            saved.keySet().stream().filter(env()::slotFree).sorted().forEach(slot -> report.accept("slot " + slot));
         }
     }
 

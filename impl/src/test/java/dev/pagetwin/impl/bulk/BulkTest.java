@@ -317,7 +317,7 @@ class BulkTest {
         "MUNMAP, 10000",
         "EXIT, 10000",
     })
-    void whatIsAlikeGoesTheQuickWay(Call call, long alike) {
+    void uniformPtesTakeTheFastPath(Call call, long batched) {
         int n = 10_000;
         Kernel k = new Kernel(new Geometry(2, 2 * n, 2 * n, n, 4), new Tuning(false, false), new MteSlab());
         Bulk bulk = k.bulk();
@@ -331,7 +331,7 @@ class BulkTest {
         if (call == Call.EXIT) {
             assertThat(bulk.fork(0, 1)).isEqualTo(ResultCode.OK);
         }
-        long alikeBefore = bulk.batchedPtes();
+        long batchedBefore = bulk.batchedPtes();
         assertThat(
                         switch (call) {
                             case POPULATE -> bulk.populate(0, 0, n, 0, 7);
@@ -346,6 +346,6 @@ class BulkTest {
                             case EXIT -> bulk.exit(1);
                         })
                 .isEqualTo(ResultCode.OK);
-        assertThat(bulk.batchedPtes() - alikeBefore).isEqualTo(alike);
+        assertThat(bulk.batchedPtes() - batchedBefore).isEqualTo(batched);
     }
 }

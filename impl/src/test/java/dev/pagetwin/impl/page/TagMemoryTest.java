@@ -63,7 +63,7 @@ class TagMemoryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8, 256})
-    void aPageThatIsWrittenAlikeGivesItsPieceBack(int granules) {
+    void aUniformlyTaggedPageFreesItsTagBuffer(int granules) {
         Geometry g = new Geometry(1, 1, FRAMES, 1, granules);
         TagMemory slab = new TagMemory(g, 0);
         for (int pfn = 0; pfn < FRAMES; pfn++) {

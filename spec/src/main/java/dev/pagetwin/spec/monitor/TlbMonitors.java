@@ -69,7 +69,7 @@ final class TlbMonitors {
     static final Monitor CONTPTE_BLOCK_IS_UNIFORM = Monitor.named("ContpteBlockIsUniform")
             .says("The PTEs of a contpte block have the same permissions and memory type.")
             .harm("an access to the contpte block at {0} may get the wrong permissions")
-            .checkedBy(everyContpteBlock(TlbMonitors::alike));
+            .checkedBy(everyContpteBlock(TlbMonitors::isUniform));
 
     /** Its access and dirty flags are only meaningful per folio. */
     static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = Monitor.named("ContpteBlockIsOneFolio")
@@ -105,7 +105,7 @@ final class TlbMonitors {
         return true;
     }
 
-    private static boolean alike(BlockAfterStep block) {
+    private static boolean isUniform(BlockAfterStep block) {
         return block.valid().stream()
                         .map(one -> List.of(one.writable(), one.tagged()))
                         .distinct()

@@ -43,7 +43,7 @@ public final class Batch {
         private List<Va> run(Machine m) {
             Va next = m.call(mm, Forking.class).next();
             Predicate<Pfn> shared = page -> !Mapping.staysExclusive(m, page);
-            return PteBatch.alike(m, mm, next, Guards.last(m.bounds()), false, shared);
+            return PteBatch.matching(m, mm, next, Guards.last(m.bounds()), false, shared);
         }
 
         @Override
@@ -75,7 +75,7 @@ public final class Batch {
         private List<Va> run(Machine m) {
             Zapping call = m.call(mm, Zapping.class);
             Va first = m.mm(mm).firstPopulated(call.first(), call.last());
-            return PteBatch.alike(m, mm, first, call.last(), false, page -> true);
+            return PteBatch.matching(m, mm, first, call.last(), false, page -> true);
         }
 
         @Override
@@ -98,7 +98,7 @@ public final class Batch {
 
         private List<Va> run(Machine m) {
             Moving call = m.call(mm, Moving.class);
-            return PteBatch.alike(m, mm, call.next(), call.lastMoved(), true, page -> true);
+            return PteBatch.matching(m, mm, call.next(), call.lastMoved(), true, page -> true);
         }
 
         @Override
@@ -126,7 +126,7 @@ public final class Batch {
             Protecting call = m.call(mm, Protecting.class);
             Pte.Present target = Mprotect.target(m, mm, call.next());
             Predicate<Pfn> ready = page -> target == null || !TagStorageUse.initTags(m, target.withPage(page));
-            return PteBatch.alike(m, mm, call.next(), call.last(), true, ready);
+            return PteBatch.matching(m, mm, call.next(), call.last(), true, ready);
         }
 
         @Override

@@ -64,15 +64,15 @@ public final class OpKind {
 
     /** The record's annotation. */
     public Operation facts() {
-        Operation said = facts;
-        if (said == null) {
-            said = type.getAnnotation(Operation.class);
-            if (said == null) {
+        Operation annotation = facts;
+        if (annotation == null) {
+            annotation = type.getAnnotation(Operation.class);
+            if (annotation == null) {
                 throw new IllegalStateException(type.getName() + " has no @Operation");
             }
-            facts = said;
+            facts = annotation;
         }
-        return said;
+        return annotation;
     }
 
     public Actor actor() {

@@ -24,7 +24,7 @@ final class PteBatch {
      * The batch that starts at {@code from}. Young and dirty bits are ignored. The write bit must match if
      * {@code write} is set ({@code FPB_RESPECT_WRITE}), so that no surviving PTE gains it.
      */
-    static List<Va> alike(Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
+    static List<Va> matching(Machine m, MmId mm, @Nullable Va from, Va last, boolean write, Predicate<Pfn> wanted) {
         List<Va> run = new ArrayList<>();
         Mm space = m.mm(mm);
         Pte.Present first = from == null ? null : space.present(from);
@@ -35,13 +35,13 @@ final class PteBatch {
             Va va = Va.of(i);
             Pte.Present entry = space.present(va);
             Pfn page = first.page().plus(run.size());
-            boolean alike = entry != null
+            boolean matches = entry != null
                     && space.leafOf(va) == null
                     && page.index() < m.bounds().pages()
                     && common(entry, write).equals(common(first, write).withPage(page))
                     && m.head(page).equals(m.head(first.page()))
                     && Objects.equals(space.vmas().get(va), space.vmas().get(from));
-            if (!alike || !wanted.test(page)) {
+            if (!matches || !wanted.test(page)) {
                 return run;
             }
             run.add(va);
@@ -91,7 +91,7 @@ final class PteBatch {
         if (m.mm(mm).leaves().has(va)) {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);
         }
-        List<Va> run = alike(m, mm, va, Guards.last(m.bounds()), write, page -> true);
+        List<Va> run = matching(m, mm, va, Guards.last(m.bounds()), write, page -> true);
         return run.size() > 1
                         && run.size() == m.folio(m.mm(mm).presentAt(va).page()).pages()
                 ? run

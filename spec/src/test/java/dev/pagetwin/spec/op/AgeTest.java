@@ -96,7 +96,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void whatIsColdIsOldAndAsDirtyAsBefore() {
+    void madvColdClearsYoungAndKeepsDirty() {
         assertThat(owner().then(COLD).machine()).isEqualTo(old().machine());
         assertThat(entry(owner().then(COLD), A, V0).dirty()).isTrue();
     }
@@ -118,7 +118,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void whatIsLetGoIsOld() {
+    void madvFreeClearsYoung() {
         assertThat(ages(owner().then(new Batch.Free(A, V0)), V0, V1)).containsExactly(OLD, OLD);
     }
 

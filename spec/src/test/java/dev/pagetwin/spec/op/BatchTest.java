@@ -109,7 +109,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void whatWasWrittenThroughOneCountsForAllThatMoveWithIt() {
+    void oneDirtyPteDirtiesTheMovedBatch() {
         Machine moved = freed().store(A, V1, 1)
                 .then(new Mremap(A, V0, 2, 2, V2))
                 .then(new Batch.Move(A))

@@ -60,7 +60,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void whatTheReferencesProveIsTakenOutOfTheSwapCacheAndIsExclusive() {
+    void aSoleReferenceLeavesTheSwapCacheAndBecomesExclusive() {
         Machine m = LEFT_CACHED.then(REUSE).machine();
         assertThat(m.folio(P0)).isEqualTo(Folio.NEW.withDirty(true));
         assertThat(m.slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);

@@ -81,7 +81,7 @@ class GuardTableTest {
     }
 
     @Test
-    void whatAKindDeclaresIsWhatTheTableShows() {
+    void declaredRejectionsMatchTheTable() {
         assertThat(tabled()).isEqualTo(declared());
     }
 

@@ -48,7 +48,7 @@ class LargeSwapInTest extends PathTest {
     }
 
     @Test
-    void whatSwapoffHasMappedMeanwhileIsMappedNoSecondTime() {
+    void doesNotRemapPagesThatSwapoffMapped() {
         Scenario half = faulting(OUT, V0).then(READ).then(new Swapoff()).then(new Unuse(A, V1));
         back(half.then(MAP).shows(m -> m.folio(P2).cached(), true));
     }

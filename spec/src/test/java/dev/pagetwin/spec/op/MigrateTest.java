@@ -97,7 +97,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void whatIsRemappedCanBeUsedBeforeMigrationHasFinished() {
+    void aRemappedPageIsUsableBeforeMigrationEnds() {
         REMAPPED.stg(A, V0, 9).store(A, V0, 3).then(FINISH).readsTag(A, V0, 9).reads(A, V0, 3);
     }
 

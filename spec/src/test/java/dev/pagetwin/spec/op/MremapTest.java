@@ -156,7 +156,7 @@ class MremapTest extends PathTest {
     // ---- onto an existing mapping
 
     @Test
-    void whatLiesAtTheDestinationGoesFirst() {
+    void unmapsTheDestinationFirst() {
         assertThat(CLEARING.machine().mm(A).vmas().has(V1)).isFalse();
 
         Machine m = CLEARING.then(CLEAR)
@@ -189,13 +189,13 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void whatHasMovedMovesBack() {
+    void rollbackReturnsMovedPtes() {
         assertThat(HALF.machine().mm(A).call()).isEqualTo(new Moving(V2, 2, V0, 2, V2, true));
         assertThat(HALF.then(ENTRY).machine()).isEqualTo(WIDE.machine());
     }
 
     @Test
-    void whatWasClearedStaysGoneWhenTheMoveFails() {
+    void aFailedMoveLeavesTheDestinationUnmapped() {
         Machine m = CLEARING.then(CLEAR).fails(ENTRY_FAILS, Errno.ENOMEM).machine();
 
         assertThat(m.mm(A).vmas().keys()).containsExactly(V0);
@@ -204,7 +204,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void whatWasCutOffStaysGoneWhenTheMoveFails() {
+    void aFailedMoveLeavesTheTailUnmapped() {
         Machine m = WIDE.then(new Mremap(A, V0, 2, 1, V2))
                 .then(CLEAR)
                 .fails(ENTRY_FAILS, Errno.ENOMEM)

@@ -209,7 +209,7 @@ class PmdTest extends PathTest {
     // ---- let go
 
     @Test
-    void whatWasLetGoIsDiscardedWhole() {
+    void discardsALazyFreeThpWhole() {
         Scenario gone = LET_GO.then(new Batch.Discard(A, V0, false));
         assertThat(gone.machine().mm(A).ptes().isEmpty()).isTrue();
         assertThat(gone.machine().mm(A).leaves().isEmpty()).isTrue();
@@ -226,7 +226,7 @@ class PmdTest extends PathTest {
     }
 
     @Test
-    void whatOthersHaveTooIsNotLetGo() {
+    void madvFreeSkipsASharedThp() {
         assertThat(SHARED.then(FREE).machine().folio(P0).lazyFree()).isFalse();
     }
 

@@ -44,7 +44,7 @@ class PtraceTest extends PathTest {
     }
 
     @Test
-    void whatTheTracerStoresTheProgramReads() {
+    void theProgramReadsTheTracersTag() {
         Scenario done = POKING.readsTag(A, V0, 7).then(FINISH).readsTag(A, V0, 7);
         assertThat(done.machine().folio(P0).dirty()).isTrue();
         assertThat(done.machine().references(P0)).isEqualTo(1);
@@ -65,7 +65,7 @@ class PtraceTest extends PathTest {
     }
 
     @Test
-    void whatReclaimHasTakenMeanwhileComesBackWithTheTag() {
+    void aConcurrentlyReclaimedPageKeepsTheTag() {
         Scenario out = POKING.addToSwap(P0, S0)
                 .then(new Reclaim.Unmap(A, V0, Op.Alloc.OK, Op.Alloc.OK))
                 .then(new Reclaim.Writeback(P0, Op.Alloc.OK))

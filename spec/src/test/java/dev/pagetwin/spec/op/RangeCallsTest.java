@@ -75,7 +75,7 @@ class RangeCallsTest extends PathTest {
 
     /** A guard region, installed and removed. */
     @Test
-    void whatWasForgottenAndClosedReadsAsNewWhenItOpens() {
+    void aDiscardedProtNonePageReadsAsNew() {
         Scenario closed = TWO.stg(A, V0, 7)
                 .swapOut(A, V0, S0)
                 .then(new Madvise(A, V0, 1, Advice.DONTNEED))

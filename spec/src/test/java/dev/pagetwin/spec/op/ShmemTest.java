@@ -122,7 +122,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void whatOneStoresTheOtherReads() {
+    void storesAreVisibleToOtherProcesses() {
         BOTH.reads(B, V1, 5).store(B, V1, 7).reads(A, V0, 7).readsTag(A, V0, 6);
     }
 
@@ -306,7 +306,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void whatWasReadAheadIsFound() {
+    void aFaultFindsAPageThatWasReadAhead() {
         AHEAD.then(LOOKUP).then(SWAP_IN).then(READ_FAULT).readsTag(A, V0, 6);
     }
 

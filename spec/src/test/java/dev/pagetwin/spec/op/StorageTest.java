@@ -307,7 +307,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void whatIsMovedAsItHasNoStorageMovesToWhereThereCanBeSome() {
+    void aPageWithoutTagStorageMigratesToATaggableFrame() {
         Scenario inside = INSIDE.fails(EVACUATE, Errno.EBUSY).then(new Migrate.Unmap(A, V0));
         inside.rejects(new Migrate.Copy(P10, P11), Rejection.NOT_TAGGABLE)
                 .rejects(new Migrate.Copy(P10, P0), Rejection.NOT_TAGGABLE);

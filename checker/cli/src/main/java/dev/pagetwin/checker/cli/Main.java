@@ -77,17 +77,17 @@ public final class Main {
 
     private static int badUsage(ParameterException e) {
         CommandLine command = e.getCommandLine();
-        String said = usageError(e);
+        String message = usageError(e);
         String name = command.getCommandSpec().qualifiedName();
-        command.getErr().println(Output.oneLine(name + ": " + said + "; see " + name + " --help"));
+        command.getErr().println(Output.oneLine(name + ": " + message + "; see " + name + " --help"));
         return ExitCode.BAD_INPUT;
     }
 
     private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
             boolean command = e.getCommandLine().getParent() == null && !u.isUnknownOption();
-            List<String> alike = u.getSuggestions();
-            String guess = alike.isEmpty() ? "" : "; did you mean " + String.join(" or ", alike) + "?";
+            List<String> similar = u.getSuggestions();
+            String guess = similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?";
             return "found '" + u.getUnmatched().get(0) + "', expected " + (command ? "a command" : "an option") + guess;
         }
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");

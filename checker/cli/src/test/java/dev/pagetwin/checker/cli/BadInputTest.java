@@ -25,9 +25,9 @@ class BadInputTest {
     }
 
     /** Every message about an option ends with where to read on. */
-    private static void usage(String args, String said) {
+    private static void usage(String args, String message) {
         String command = "pagetwin " + args.replaceFirst("^(\\w+).*", "$1");
-        bad(command + ": " + said + "; see " + command + " --help", (Object[]) args.split(" "));
+        bad(command + ": " + message + "; see " + command + " --help", (Object[]) args.split(" "));
     }
 
     @Test

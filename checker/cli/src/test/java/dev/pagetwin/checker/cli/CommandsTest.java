@@ -156,7 +156,7 @@ class CommandsTest {
                 "explore --preset tiny-adi-pin",
                 "review tag-storage --policies --pages 32 --ratio 4 --ticks 5",
             })
-    void whatIsPrintedFitsATerminal(String command) {
+    void outputFitsATerminal(String command) {
         Ran ran = Ran.of((Object[]) command.split(" "));
         assertThat(ran.out().lines()).isNotEmpty().allMatch(line -> line.length() <= Wrap.WIDTH);
     }
@@ -214,7 +214,7 @@ class CommandsTest {
     }
 
     @Test
-    void whatIsShrunkStillTellsOfTheHarm() throws Exception {
+    void shrinkingKeepsTheUserVisibleEffect() throws Exception {
         Counterexample cex =
                 Counterexamples.load(Counterexamples.directory().resolve("mte/unuse-restore-skips-prot-none.cex"));
         Design design = Objects.requireNonNull(SeededBugs.named("unuse-restore-skips-prot-none"))

@@ -110,7 +110,7 @@ class InterruptTest {
 
     /** Where there is nothing to stop, nothing is said. */
     @Test
-    void whatIsDoneIsDone() {
+    void aCommandThatDoesNotPollStillPasses() {
         assertThat(stopped("list", "bugs").code()).isEqualTo(ExitCode.PASS);
     }
 
@@ -118,7 +118,7 @@ class InterruptTest {
     @Test
     void aSignalIsAnsweredWithWhatWasReached() throws IOException, InterruptedException {
         Path saved = directory.resolve("signalled");
-        Path told = directory.resolve("told");
+        Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -131,7 +131,7 @@ class InterruptTest {
                         saved.toString(),
                         "--progress=none")
                 .redirectErrorStream(true)
-                .redirectOutput(told.toFile())
+                .redirectOutput(output.toFile())
                 .start();
         try {
             for (int i = 0; i < 600 && !Files.exists(saved.resolve("lock")); i++) {
@@ -143,7 +143,7 @@ class InterruptTest {
             process.destroyForcibly();
         }
         assertThat(process.exitValue()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(Files.readString(told, StandardCharsets.UTF_8))
+        assertThat(Files.readString(output, StandardCharsets.UTF_8))
                 .startsWith("pagetwin: interrupted, stopping; repeat to exit at once")
                 .contains("INCONCLUSIVE: small-mix, interrupted");
         try (var files = Files.list(saved)) {

@@ -17,8 +17,8 @@ class KernelCommandTest {
     @TempDir
     private Path directory = Path.of("");
 
-    private void refused(Ran ran, String said) {
-        assertThat(ran.err()).startsWith("pagetwin: setup: ").contains(said);
+    private void refused(Ran ran, String message) {
+        assertThat(ran.err()).startsWith("pagetwin: setup: ").contains(message);
         assertThat(ran.err().lines()).hasSize(1);
         assertThat(ran.out()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
@@ -60,7 +60,7 @@ class KernelCommandTest {
     }
 
     @Test
-    void whatIsThereIsListed() throws IOException {
+    void listsCachedKernels() throws IOException {
         Path kernel = Files.createDirectories(directory.resolve("kernels/6.12"));
         Files.writeString(kernel.resolve("release"), "6.12.107-cloud-arm64\n");
         Files.write(kernel.resolve("Image"), new byte[2_000_000]);

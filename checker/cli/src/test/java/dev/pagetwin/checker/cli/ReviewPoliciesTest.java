@@ -47,9 +47,9 @@ class ReviewPoliciesTest {
                 "review tag-storage --policies --out x|review: found --out with 'tag-storage', expected neither --posted nor "
                         + "--out: blocks are counted, and no run is looked for"
             })
-    void reportsBadOptionsInOneLine(String args, String said) {
+    void reportsBadOptionsInOneLine(String args, String message) {
         Ran ran = Ran.of((Object[]) args.split(" "));
-        assertThat(ran.err()).isEqualTo("pagetwin: " + said + System.lineSeparator());
+        assertThat(ran.err()).isEqualTo("pagetwin: " + message + System.lineSeparator());
         assertThat(ran.out()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
     }

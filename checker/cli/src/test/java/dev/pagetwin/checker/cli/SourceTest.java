@@ -93,7 +93,7 @@ class SourceTest {
     }
 
     @Test
-    void whatTheCompilerSaysIsBadInput() throws Exception {
+    void reportsCompilerErrorsAsBadInput() throws Exception {
         Ran ran = check(store("bool uniform", "bool uniform("));
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(ran.err()).containsPattern("pagetwin: .*tagstore.c:18:\\d+: error: ");
@@ -253,7 +253,7 @@ class SourceTest {
     }
 
     @Test
-    void whatAPatchBreaksHeldBefore() throws Exception {
+    void blamesThePatchForARegression() throws Exception {
         store("", "");
         Path patch = Files.writeString(temp.resolve("drop.patch"), """
                 --- a/tagstore.c

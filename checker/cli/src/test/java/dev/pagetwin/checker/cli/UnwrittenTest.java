@@ -59,7 +59,7 @@ class UnwrittenTest {
     }
 
     @Test
-    void whatAProcessThatIsGoneHasLeftIsRemoved() throws IOException, InterruptedException {
+    void removesTemporaryFilesOfDeadProcesses() throws IOException, InterruptedException {
         Process gone = new ProcessBuilder("true").start();
         gone.waitFor();
         Path file = directory.resolve("a.cex");
@@ -75,7 +75,7 @@ class UnwrittenTest {
     }
 
     @Test
-    void whatWasThereStaysIfTheNewCannotBeWritten() throws IOException {
+    void failedWriteKeepsTheOldFile() throws IOException {
         Path file = Files.createDirectories(directory.resolve("f").resolve("in-the-way"))
                 .getParent();
         assertThatThrownBy(() -> AtomicFile.write(file, new byte[] {1})).isInstanceOf(IOException.class);

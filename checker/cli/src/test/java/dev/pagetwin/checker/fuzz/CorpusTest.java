@@ -30,7 +30,7 @@ class CorpusTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> whatTheToolWritesItselfIsRead() {
+    Stream<DynamicTest> readsItsOwnOutput() {
         return Targets.ALL.stream()
                 .map(target -> DynamicTest.dynamicTest(target.name(), () -> {
                     Guard guard = new Guard(target);
@@ -103,7 +103,7 @@ class CorpusTest {
     }
 
     @Test
-    void whatTakesTooMuchMemoryIsACrash() throws Exception {
+    void excessiveMemoryUseIsACrash() throws Exception {
         Guard guard = new Guard(new Bad());
         assertThat(guard.take(new byte[] {0})).isFalse();
         assertThatThrownBy(() -> guard.take(new byte[] {1}))
@@ -112,7 +112,7 @@ class CorpusTest {
     }
 
     @Test
-    void whatIsNotWellFormedIsACrash() {
+    void malformedOutputIsACrash() {
         assertThatThrownBy(() -> WellFormed.xml("<a>&b;</a>")).isInstanceOf(AssertionError.class);
         assertThatThrownBy(() -> WellFormed.xml("<a>\uffff</a>")).isInstanceOf(AssertionError.class);
         assertThatThrownBy(() -> WellFormed.json("{'a': 1}")).isInstanceOf(AssertionError.class);

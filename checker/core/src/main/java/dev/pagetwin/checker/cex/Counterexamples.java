@@ -79,13 +79,13 @@ public final class Counterexamples {
             failure = e;
         }
         // For a plain file report the original error; for an email, the error in the embedded file.
-        boolean said = lines.isBare();
+        boolean bare = lines.isBare();
         for (Lines found : Mail.find(file, bytes)) {
             try {
                 return Parser.parse(found);
             } catch (CexException e) {
-                failure = said ? failure : e;
-                said = true;
+                failure = bare ? failure : e;
+                bare = true;
             }
         }
         throw failure;

@@ -186,9 +186,9 @@ final class Parser {
             }
             return regions;
         } catch (IllegalArgumentException e) {
-            String[] said =
+            String[] parts =
                     String.valueOf(e.getMessage()).replaceFirst("^region: ", "").split(", expected ", 2);
-            throw word.not("a region that " + said[0], said[said.length - 1]);
+            throw word.not("a region that " + parts[0], parts[parts.length - 1]);
         }
     }
 
@@ -271,13 +271,13 @@ final class Parser {
 
     private Harm harm(int last) throws CexException {
         Word phrase = fields.next().phrase();
-        Matcher said = HARM.matcher(phrase.text());
-        if (!said.matches()
-                || !String.valueOf(last).equals(said.group(1))
-                || !Texts.isText(String.valueOf(said.group(3)), Texts.DESCRIPTION)) {
+        Matcher parts = HARM.matcher(phrase.text());
+        if (!parts.matches()
+                || !String.valueOf(last).equals(parts.group(1))
+                || !Texts.isText(String.valueOf(parts.group(3)), Texts.DESCRIPTION)) {
             throw phrase.not("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         Fields.bounded(phrase, Texts.length(phrase.text()));
-        return new Harm(String.valueOf(said.group(2)), String.valueOf(said.group(3)));
+        return new Harm(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
     }
 }

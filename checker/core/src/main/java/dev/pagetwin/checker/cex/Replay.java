@@ -114,21 +114,21 @@ public final class Replay {
     }
 
     private static void harm(Counterexample cex, Design design, List<String> findings) {
-        End said = cex.end();
-        if (said == null) {
+        End recorded = cex.end();
+        if (recorded == null) {
             return;
         }
-        List<Op> ops = said.steps().stream().map(Step::op).toList();
+        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
         End found = ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
-        if (!Objects.equals(said, found)) {
+        if (!Objects.equals(recorded, found)) {
             findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
-                    + said.harm().words());
+                    + recorded.harm().words());
         }
         for (int i = 0; i < ops.size(); i++) {
             List<Op> rest = new ArrayList<>(ops);
             rest.remove(i);
             End without = End.of(cex, design, rest);
-            if (without != null && without.harm().property().equals(said.harm().property())) {
+            if (without != null && without.harm().property().equals(recorded.harm().property())) {
                 findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
             }
         }

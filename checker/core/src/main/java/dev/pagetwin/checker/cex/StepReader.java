@@ -120,8 +120,8 @@ final class StepReader {
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
-            boolean said = arg.implied() == null || words.hasKey(arg.name());
-            values.add(said ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
+            boolean given = arg.implied() == null || words.hasKey(arg.name());
+            values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
         }
         return kind.make(values);
     }

@@ -22,7 +22,7 @@ public final class Slice implements Serializable {
     long[][] words = {};
     byte[][] links = {};
     long[] fresh = {};
-    long[] told = {};
+    long[] report = {};
 
     /** For the serializer. */
     private Slice() {}
@@ -61,13 +61,13 @@ public final class Slice implements Serializable {
 
     /** The statistics that {@link SlicedSearch} aggregates. */
     public long[] summary() {
-        long[] summary = new long[HEAD + fresh.length + told.length];
+        long[] summary = new long[HEAD + fresh.length + report.length];
         for (int n : records) {
             summary[0] += n;
         }
         summary[1] = bytes();
         System.arraycopy(fresh, 0, summary, HEAD, fresh.length);
-        System.arraycopy(told, 0, summary, HEAD + fresh.length, told.length);
+        System.arraycopy(report, 0, summary, HEAD + fresh.length, report.length);
         return summary;
     }
 

@@ -88,7 +88,7 @@ public final class SliceWork {
         private final SentKeys sent;
         private final Deque<ShuffleMessage> ready = new ArrayDeque<>();
         private int chunk;
-        private boolean told;
+        private boolean reported;
 
         private Outbox(Slice slice, SentKeys sent) {
             this.slice = slice;
@@ -97,7 +97,7 @@ public final class SliceWork {
 
         @Override
         public boolean hasNext() {
-            while (ready.isEmpty() && !told) {
+            while (ready.isEmpty() && !reported) {
                 if (chunk < slice.words.length && !violations.isStopped()) {
                     expansion.expand(found, slice.firsts[chunk], slice.records[chunk], slice.words[chunk]);
                     chunk++;
@@ -106,7 +106,7 @@ public final class SliceWork {
                 } else {
                     ready.add(new ShuffleMessage(
                             ShuffleMessage.address(slice.number, ShuffleMessage.LAST), encodeReport()));
-                    told = true;
+                    reported = true;
                 }
             }
             return !ready.isEmpty();
@@ -171,7 +171,7 @@ public final class SliceWork {
         while (parcels.hasNext()) {
             ShuffleMessage parcel = parcels.next();
             if (ShuffleMessage.place(parcel.address()) == ShuffleMessage.LAST) {
-                next.told = parcel.words();
+                next.report = parcel.words();
                 continue;
             }
             mail.add(new Unread(parcel));

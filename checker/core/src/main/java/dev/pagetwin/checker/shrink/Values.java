@@ -120,11 +120,11 @@ final class Values {
 
     private static List<Op> replaced(List<Op> ops, OpKind.Arg like, @Nullable Object from, @Nullable Object to) {
         return ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> alike(arg, like) && Objects.equals(old, from) ? to : old))
+                .map(op -> Edit.map(op, (arg, old) -> sameDomain(arg, like) && Objects.equals(old, from) ? to : old))
                 .toList();
     }
 
-    private static boolean alike(OpKind.Arg a, OpKind.Arg b) {
+    private static boolean sameDomain(OpKind.Arg a, OpKind.Arg b) {
         return a.name().equals(b.name()) && a.type() == b.type();
     }
 }

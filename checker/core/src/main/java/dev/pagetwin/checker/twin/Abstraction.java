@@ -273,12 +273,12 @@ final class Abstraction {
         }
         Page twin = spec.page(id);
         TagState state = view.tagState(pfn);
-        boolean alike = twin.data() == (view.free(pfn) ? 0 : view.data(pfn))
+        boolean matches = twin.data() == (view.free(pfn) ? 0 : view.data(pfn))
                 && twin.tagState() == state
                 && twin.exclusive() == view.anonExclusive(pfn)
                 && twin.reserved() == view.reserved(pfn);
-        if (!alike || state != TagState.TAGGED) {
-            return alike && twin.tags().isZero();
+        if (!matches || state != TagState.TAGGED) {
+            return matches && twin.tags().isZero();
         }
         view.tags(pfn, packed, tags);
         return twin.tags().are(tags);

@@ -55,9 +55,9 @@ public record Harm(String property, String words) {
      * The potential effect of a step that has caused no loss yet, or null.
      *
      * @param expected the specification's state after the step
-     * @param alike whether the step's results matched
+     * @param sameResult whether the step's results matched
      */
-    static @Nullable Harm risk(Machine before, Machine expected, Machine after, Accounting accounting, boolean alike) {
+    static @Nullable Harm risk(Machine before, Machine expected, Machine after, Accounting accounting, boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
             Checks checks = new Checks();
             if (!invariant.risk().isEmpty()) {
@@ -69,7 +69,7 @@ public record Harm(String property, String words) {
         }
         Harm device = device(before, expected, after);
         Harm stored = device == null ? unwritten(expected, after) : device;
-        return stored == null && alike ? frame(expected, after) : stored;
+        return stored == null && sameResult ? frame(expected, after) : stored;
     }
 
     /** Finds a mapping whose attributes differ from those requested. */

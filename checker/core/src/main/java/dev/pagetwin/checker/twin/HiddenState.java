@@ -7,14 +7,14 @@ package dev.pagetwin.checker.twin;
 public final class HiddenState {
     private final int granules;
     private final byte[] tags;
-    private final byte[] records;
+    private final byte[] savedTags;
     private final boolean[] kept;
     private final int[] data;
 
     HiddenState(int frames, int slots, int granules) {
         this.granules = granules;
         this.tags = new byte[frames * granules];
-        this.records = new byte[slots * granules];
+        this.savedTags = new byte[slots * granules];
         this.kept = new boolean[slots];
         this.data = new int[slots];
     }
@@ -23,10 +23,10 @@ public final class HiddenState {
         tags[frame * granules + granule] = (byte) tag;
     }
 
-    void setSlot(int slot, boolean isKept, byte[] record, int deviceData) {
+    void setSlot(int slot, boolean isKept, byte[] tags, int deviceData) {
         kept[slot] = isKept;
         data[slot] = deviceData;
-        System.arraycopy(record, 0, records, slot * granules, granules);
+        System.arraycopy(tags, 0, savedTags, slot * granules, granules);
     }
 
     /** The raw tag of a granule, even if the page lacks PG_mte_tagged. */
@@ -40,8 +40,8 @@ public final class HiddenState {
     }
 
     /** A granule's saved tag; valid only if {@link #kept}. */
-    public int record(int slot, int granule) {
-        return records[slot * granules + granule];
+    public int savedTag(int slot, int granule) {
+        return savedTags[slot * granules + granule];
     }
 
     /** The data on the swap device at this slot, even if stale. */
@@ -50,7 +50,7 @@ public final class HiddenState {
     }
 
     /** The number of swap slots with saved tags. */
-    public int records() {
+    public int savedTagsCount() {
         int n = 0;
         for (boolean one : kept) {
             n += one ? 1 : 0;

@@ -366,7 +366,7 @@ class ErrorTest {
     }
 
     @TestFactory
-    List<DynamicTest> whatIsNotPlainTextIsRefused() {
+    List<DynamicTest> rejectsFilesThatAreNotPlainText() {
         return tests(BYTES);
     }
 

@@ -17,7 +17,7 @@ class FilesTest {
     Path directory = Path.of("set by JUnit");
 
     @Test
-    void whatIsSavedIsLoaded() throws IOException, CexException {
+    void loadsASavedFile() throws IOException, CexException {
         Counterexample cex = Counterexamples.parse("f.cex", Samples.TEXT);
         Path file = directory.resolve("new/directory/restore-forgotten.cex");
         Counterexamples.save(file, cex);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Printing and parsing round-trip. */
 class FormatTest {
     @Property(tries = 500)
-    void whatIsPrintedReadsBackAsTheSameAndPrintsTheSame(@ForAll long seed) throws CexException {
+    void printingAndParsingRoundTrip(@ForAll long seed) throws CexException {
         Counterexample cex = Samples.random(new Random(seed));
         String text = Counterexamples.print(cex);
         Counterexample read = Counterexamples.parse("f.cex", text);
@@ -118,18 +118,18 @@ class FormatTest {
                 FailureClass.DIVERGENCE, 2, List.of(new Difference("device", "on", "off")), List.of("NoLostTags")));
         assertThat(cex.title()).isEqualTo("diverges at step 2: device: spec on, impl off (breaks NoLostTags)");
         assertThat(cex.bug()).isNull();
-        Counterexample told = cex.named("b", "B")
+        Counterexample described = cex.named("b", "B")
                 .withDescription(List.of("Once."), "Because.")
                 .withBug("f")
                 .withSource("me")
                 .withMinimal(new Minimal(2, 9, Claim.ONE_MINIMAL));
-        assertThat(Counterexamples.parse("f.cex", Counterexamples.print(told))).isEqualTo(told);
-        assertThat(told.id() + told.title() + told.description() + told.why() + told.bug() + told.source())
+        assertThat(Counterexamples.parse("f.cex", Counterexamples.print(described))).isEqualTo(described);
+        assertThat(described.id() + described.title() + described.description() + described.why() + described.bug() + described.source())
                 .isEqualTo("bB[Once.]Because.fme");
     }
 
     @Test
-    void whatNoFileCanHoldIsNoCounterexample() throws CexException {
+    void rejectsValuesThatTheFormatCannotHold() throws CexException {
         Counterexample cex = sample();
         assertThatIllegalArgumentException().isThrownBy(() -> cex.named("Not a name", "t"));
         assertThatIllegalArgumentException().isThrownBy(() -> cex.named("id", "two\nlines"));

@@ -44,7 +44,7 @@ class MailTest {
     }
 
     @Test
-    void whatTheFirstVersionWroteIsReadFromAMail() throws CexException {
+    void readsTheFirstFormatFromAMail() throws CexException {
         String first = Samples.TEXT.replaceFirst("cex 2.*", "cex 1").replaceFirst("---\n$", "");
         assertSame(HEAD + "\n" + first + "\nRegards\n");
         assertSame(HEAD + "\n" + quoted(first, "> ") + "Regards\n");

@@ -50,7 +50,7 @@ class ReplayCostTest {
     }
 
     @Test
-    void whatIsShownIsBounded() throws CexException {
+    void boundsTheCostOfShow() throws CexException {
         Bounds wide = bounds(25, 1_000, 1);
         assertThat(ReplayCost.places(wide)).isEqualTo(25_004);
         assertThat(ReplayCost.tooLargeToShow(cex(wide, 158))).isNull();

@@ -46,7 +46,7 @@ class CheckpointTest {
 
     @ParameterizedTest
     @EnumSource(Dials.Form.class)
-    void aResumedRunEndsAlike(Dials.Form form) throws IOException {
+    void aResumedRunGivesTheSameResult(Dials.Form form) throws IOException {
         for (Model model : List.of(new Dials(3, 5, form), new Dials(3, 5, form, 99, Dials.NEVER))) {
             String all = withoutDirectory(new Search(model, OPTIONS).run());
             for (int rounds = 1; rounds < 13; rounds += 5) {
@@ -122,7 +122,7 @@ class CheckpointTest {
     }
 
     @Test
-    void whatComesAfterTheLinksDoesNotCount() throws IOException {
+    void ignoresDataAfterTheLinks() throws IOException {
         Tangle tangle = new Tangle(3000, 2, 11);
         Path dir = stopped(tangle, "appended", 6);
         Path links = dir.resolve(LinkFile.NAME);

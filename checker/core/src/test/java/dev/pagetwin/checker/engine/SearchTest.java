@@ -127,15 +127,15 @@ class SearchTest {
 
     @Test
     void progressIsReportedFromTheStart() throws IOException {
-        List<SearchProgress> told = new ArrayList<>();
+        List<SearchProgress> reports = new ArrayList<>();
         Dials dials = new Dials(4, 9, Dials.Form.FIXED);
-        new Search(dials, OPTIONS.withObserver(told::add)).run();
-        assertThat(told).hasSize(dials.levels() + 1);
-        assertThat(told.get(0).collisionOdds()).isPositive();
-        assertThat(told.get(0).depth()).isZero();
-        assertThat(told.get(dials.levels()).queue()).isZero();
-        assertThat(told.get(dials.levels()).distinct()).isEqualTo(dials.states());
-        assertThat(told.get(told.size() / 2).memory()).isPositive();
-        assertThat(told.get(told.size() - 2).left()).isBetween(0L, 10L);
+        new Search(dials, OPTIONS.withObserver(reports::add)).run();
+        assertThat(reports).hasSize(dials.levels() + 1);
+        assertThat(reports.get(0).collisionOdds()).isPositive();
+        assertThat(reports.get(0).depth()).isZero();
+        assertThat(reports.get(dials.levels()).queue()).isZero();
+        assertThat(reports.get(dials.levels()).distinct()).isEqualTo(dials.states());
+        assertThat(reports.get(reports.size() / 2).memory()).isPositive();
+        assertThat(reports.get(reports.size() - 2).left()).isBetween(0L, 10L);
     }
 }

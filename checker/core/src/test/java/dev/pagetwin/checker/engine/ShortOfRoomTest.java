@@ -24,7 +24,7 @@ class ShortOfRoomTest {
 
     @ParameterizedTest
     @EnumSource(Dials.Form.class)
-    void whatMemoryDoesNotHoldGoesToDisk(Dials.Form form) throws IOException {
+    void spillsToDiskWhenMemoryIsFull(Dials.Form form) throws IOException {
         Dials dials = new Dials(6, 8, form);
         AtomicLong disk = new AtomicLong();
         AtomicLong memory = new AtomicLong();

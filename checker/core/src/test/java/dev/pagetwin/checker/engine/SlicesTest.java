@@ -148,7 +148,7 @@ class SlicesTest {
     }
 
     @Test
-    void whatWasSentAtALevelIsForHigherLevelsAndItsOwnSlice() {
+    void sentKeysFitOnlyHigherLevelsOfTheirSlice() {
         SliceWork work = new SliceWork(new Tangle(3000, 4, 1), PARTITIONS, 2);
         SentKeys sent = work.sent(1);
         assertThat(sent.fits(0)).isTrue();

@@ -26,7 +26,7 @@ class RejectionScopeTest {
     private static final int EVERY = 25;
 
     @TestFactory
-    Stream<DynamicTest> whatIsHopelessIsRejectedWithAllOtherArguments() {
+    Stream<DynamicTest> aScopedRejectionHoldsForAllOtherArguments() {
         return Presets.ALL.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     for (Machine m : states(preset)) {
@@ -74,9 +74,9 @@ class RejectionScopeTest {
 
     @Test
     void mostKindsOfTheCoreCanBeHopeless() {
-        long told = Ops.KINDS.stream()
+        long scoped = Ops.KINDS.stream()
                 .filter(kind -> kind.rejections().stream().anyMatch(no -> RejectionScope.coversAll(kind, no)))
                 .count();
-        assertThat(told).isGreaterThan(Ops.KINDS.size() * 3L / 4);
+        assertThat(scoped).isGreaterThan(Ops.KINDS.size() * 3L / 4);
     }
 }

@@ -36,7 +36,7 @@ final class BareSide implements Side {
     private final long[] tags;
     private final byte[] slots;
     private final int[] slotData;
-    private final long[] records;
+    private final long[] savedTags;
 
     /**
      * @param frames number of page frames, and of swap slots
@@ -49,7 +49,7 @@ final class BareSide implements Side {
         tags = new long[frames * TAG_WORDS];
         slots = new byte[frames];
         slotData = new int[frames];
-        records = new long[frames * TAG_WORDS];
+        savedTags = new long[frames * TAG_WORDS];
     }
 
     private static int number(long word) {
@@ -159,7 +159,7 @@ final class BareSide implements Side {
             long content = pages[page];
             boolean tagged = (content & HAS_TAGS) != 0;
             if (tagged) {
-                System.arraycopy(tags, page * TAG_WORDS, records, slot * TAG_WORDS, TAG_WORDS);
+                System.arraycopy(tags, page * TAG_WORDS, savedTags, slot * TAG_WORDS, TAG_WORDS);
             }
             slots[slot] = (byte) (1 | (tagged ? SAVED_TAGS : 0));
             slotData[slot] = (int) content;
@@ -192,7 +192,7 @@ final class BareSide implements Side {
         int slot = number(entry);
         boolean tagged = (slots[slot] & SAVED_TAGS) != 0;
         if (tagged) {
-            System.arraycopy(records, slot * TAG_WORDS, tags, page * TAG_WORDS, TAG_WORDS);
+            System.arraycopy(savedTags, slot * TAG_WORDS, tags, page * TAG_WORDS, TAG_WORDS);
         }
         pages[page] = slotData[slot] | USER | ((entry & SOLE) != 0 ? EXCLUSIVE : 0) | (tagged ? HAS_TAGS : 0);
         slots[slot] = 0;
@@ -207,7 +207,7 @@ final class BareSide implements Side {
         int number = number(entry);
         if ((entry & SWAPPED) != 0) {
             return "swap" + ((entry & SOLE) != 0 ? " exclusive" : "") + " users=1 data=" + slotData[number] + " tags="
-                    + ((slots[number] & SAVED_TAGS) != 0 ? shown(records, number) : "none");
+                    + ((slots[number] & SAVED_TAGS) != 0 ? shown(savedTags, number) : "none");
         }
         if ((entry & PRESENT) != 0) {
             long page = pages[number];

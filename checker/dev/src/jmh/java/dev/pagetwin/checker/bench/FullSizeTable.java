@@ -81,11 +81,11 @@ public final class FullSizeTable {
 
     /** Compares final states after each operation on a small region. Returns the number of addresses compared. */
     private static int compare() {
-        int alike = 0;
+        int matching = 0;
         for (String path : Region1G.PATHS) {
-            alike += compare(path, false) + compare(path, true);
+            matching += compare(path, false) + compare(path, true);
         }
-        return alike;
+        return matching;
     }
 
     private static int compare(String path, boolean aged) {

@@ -66,7 +66,7 @@ final class PlainKernel implements Side {
     private final Map<Integer, Map<Integer, Integer>> pins = new HashMap<>();
     private final Map<Integer, Page> pages = new HashMap<>();
     private final Map<Integer, Slot> slots = new HashMap<>();
-    private final Map<Integer, byte[]> records = new HashMap<>();
+    private final Map<Integer, byte[]> savedTags = new HashMap<>();
     private boolean inSwapoff;
 
     PlainKernel() {
@@ -245,7 +245,7 @@ final class PlainKernel implements Side {
         Slot slot = of(slots, number);
         if (slot.users == 0 && slot.cached == null && !slot.claimed) {
             slots.remove(number);
-            records.remove(number);
+            savedTags.remove(number);
         }
     }
 
@@ -336,7 +336,7 @@ final class PlainKernel implements Side {
             for (int granule = 0; granule < Region1G.GRANULES; granule++) {
                 packed[granule / 2] |= (byte) (page.tags[granule] << (granule % 2 == 0 ? 0 : 4));
             }
-            records.put(number, packed);
+            savedTags.put(number, packed);
         }
         page.dirty = false;
         slot.data = page.data;
@@ -362,7 +362,7 @@ final class PlainKernel implements Side {
     }
 
     private void restore(Page page, int slot) {
-        byte[] packed = records.get(slot);
+        byte[] packed = savedTags.get(slot);
         if (packed != null && !page.tagged) {
             page.tags = new byte[Region1G.GRANULES];
             for (int granule = 0; granule < Region1G.GRANULES; granule++) {
@@ -399,7 +399,7 @@ final class PlainKernel implements Side {
             }
         }
         require(slots.isEmpty());
-        records.clear();
+        savedTags.clear();
     }
 
     private int unuse(int mm, int va, Swapped entry, int free) {
@@ -436,7 +436,7 @@ final class PlainKernel implements Side {
         Entry entry = table == null ? null : table.get(va);
         if (entry instanceof Swapped swapped) {
             Slot slot = of(slots, swapped.slot());
-            byte[] packed = records.get(swapped.slot());
+            byte[] packed = savedTags.get(swapped.slot());
             return "swap" + (swapped.exclusive() ? " exclusive" : "") + " users=" + slot.users + " data=" + slot.data
                     + " tags=" + (packed == null ? "none" : Shown.packed(packed));
         }

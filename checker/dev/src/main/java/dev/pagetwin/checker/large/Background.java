@@ -343,7 +343,7 @@ final class Background {
             return space.tagged ? "has lost its tags" : "has unexpected tags";
         }
         view.tags(Ids.pfn(pfn), packed, tags);
-        return !space.tagged || alike(space, page) ? "" : "has wrong tags";
+        return !space.tagged || hasExpectedTags(space, page) ? "" : "has wrong tags";
     }
 
     private String swapped(Space space, int page) {
@@ -357,10 +357,10 @@ final class Background {
             return "has wrong data in swap, or is on the wrong swap device";
         }
         boolean has = view.expectedTags(space.mm, Ids.vpn(va), Ids.slot(slot), tags);
-        return has == space.tagged && (!has || alike(space, page)) ? "" : "has wrong saved tags";
+        return has == space.tagged && (!has || hasExpectedTags(space, page)) ? "" : "has wrong saved tags";
     }
 
-    private boolean alike(Space space, int page) {
+    private boolean hasExpectedTags(Space space, int page) {
         for (int granule = 0; granule < tags.length; granule++) {
             if (tags[granule] != space.tag(page, granule)) {
                 return false;

@@ -120,16 +120,16 @@ public final class StoreCosts {
         long bytes = 0;
         long fileBytes = 0;
         for (int round = 0; round < rounds; round++) {
-            SavedTagStore records = store.maker().of((granules + 1) >> 1, pages);
+            SavedTagStore tagStore = store.maker().of((granules + 1) >> 1, pages);
             long begun = System.nanoTime();
             for (int page = 0; page < pages; page++) {
-                records.put(page, tags[page]);
+                tagStore.put(page, tags[page]);
             }
             nanos[0][round] = System.nanoTime() - begun;
-            bytes = records.bytes();
-            fileBytes = records instanceof SpillingTagStore spilled ? spilled.fileBytes() : 0;
-            restore(records, tags, nanos[1], nanos[2], round);
-            if (records instanceof Closeable open) {
+            bytes = tagStore.bytes();
+            fileBytes = tagStore instanceof SpillingTagStore spilled ? spilled.fileBytes() : 0;
+            restore(tagStore, tags, nanos[1], nanos[2], round);
+            if (tagStore instanceof Closeable open) {
                 open.close();
             }
         }
@@ -138,22 +138,22 @@ public final class StoreCosts {
                 distribution.text(), store.name(), pages, bytes, fileBytes, median(nanos[0]), staged, median(nanos[2]));
     }
 
-    private void restore(SavedTagStore records, byte[][] tags, long[] stageNanos, long[] restoreNanos, int round) {
+    private void restore(SavedTagStore tagStore, byte[][] tags, long[] stageNanos, long[] restoreNanos, int round) {
         byte[][] out = new byte[STAGED_AT_ONCE][(granules + 1) >> 1];
         for (int begin = 0; begin < pages; begin += STAGED_AT_ONCE) {
             int end = Math.min(pages, begin + STAGED_AT_ONCE);
             long before = System.nanoTime();
             for (int i = begin; i < end; i++) {
-                records.stage(page(i));
+                tagStore.stage(page(i));
             }
             long between = System.nanoTime();
             for (int i = begin; i < end; i++) {
-                records.get(page(i), out[i - begin]);
+                tagStore.get(page(i), out[i - begin]);
             }
             long after = System.nanoTime();
             stageNanos[round] += between - before;
             restoreNanos[round] += after - between;
-            records.unstage(key -> false);
+            tagStore.unstage(key -> false);
             for (int i = begin; i < end; i++) {
                 if (!Arrays.equals(out[i - begin], tags[page(i)])) {
                     throw new IllegalStateException("page " + page(i) + " was restored with wrong tags");

@@ -151,8 +151,8 @@ interface Check {
             Divergence divergence = judge.step(op, machine, outcome, i, Compare.STATE);
             if (divergence != null) {
                 FailureClass failure = divergence.failure();
-                boolean alike = failure == FailureClass.INVARIANT || failure == FailureClass.REPRESENTATION;
-                return alike ? Killer.INVARIANT : Killer.LOCKSTEP;
+                boolean byInvariant = failure == FailureClass.INVARIANT || failure == FailureClass.REPRESENTATION;
+                return byInvariant ? Killer.INVARIANT : Killer.LOCKSTEP;
             }
             machine = judge.adopted(outcome.machine());
         }

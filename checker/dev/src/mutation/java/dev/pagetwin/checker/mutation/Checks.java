@@ -15,8 +15,8 @@ public final class Checks {
         Killer asked = Killer.REPLAY;
         try {
             next.run();
-            for (List<Check> alike : Check.all()) {
-                for (Check check : alike) {
+            for (List<Check> group : Check.all()) {
+                for (Check check : group) {
                     next.run();
                     Killer killer = check.run();
                     if (killer != Killer.NONE) {

@@ -69,7 +69,7 @@ class BlindSpotsTest {
     }
 
     @Test
-    void whatOnlyTheExhaustiveSearchReachesIsBlind() {
+    void reportsPointsThatOnlyExhaustiveSearchReaches() {
         CoverageModel.Reachable met = new CoverageModel.Reachable(TINY, few(10, 30), 5, true);
         BlindSpots report = report(few(0, 20), false, List.of(met));
         for (Group group : Group.values()) {
@@ -88,7 +88,7 @@ class BlindSpotsTest {
     }
 
     @Test
-    void whatIsMetInSpiteOfARuleIsNamed() {
+    void reportsHitsOfImpossiblePoints() {
         CoveragePoints wrong = new CoveragePoints();
         int closed = 0;
         while (CoveragePoints.isOpen(closed)) {

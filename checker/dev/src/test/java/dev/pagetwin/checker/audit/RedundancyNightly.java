@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** With the usual patience: which bugs nothing finds any more where one part of the oracle is off. */
 class RedundancyNightly {
     @Test
-    void whatIsLostWithoutAPartIsKnownAndAllElseIsFoundLater() throws IOException, CexException {
+    void disablingACheckLosesOnlyTheListedBugs() throws IOException, CexException {
         OracleReport report = Contributions.report(SearchBudget.DEFAULT);
         Map<String, String> lost = report.rows().stream()
                 .filter(row -> row.count(Detection.LOST) > 0)

@@ -55,7 +55,7 @@ class RedundancyTest {
     }
 
     @Test
-    void whatChangesNothingIsKeptForAReasonAndNothingElseHasOne() {
+    void exactlyTheRedundantChecksHaveReasons() {
         assertThat(report.withoutReason()).isEmpty();
         assertThat(report.reasonsToDrop()).isEmpty();
         assertThat(report.holds()).isTrue();
@@ -63,7 +63,7 @@ class RedundancyTest {
     }
 
     @Test
-    void whatIsLeftWithoutAReasonOrWithOneTooManyIsNamed() {
+    void reportsMissingAndStaleReasons() {
         List<CheckContribution> rows = report.rows();
         CheckContribution useful = rows.get(0);
         CheckContribution idle = rows.stream()

@@ -64,7 +64,7 @@ class BlessTest {
     }
 
     @Test
-    void whatDiffersInMoreThanProseIsWrittenAgain() throws IOException {
+    void rewritesAFileThatDiffersInMoreThanProse() throws IOException {
         edit("(?m)^#.*(\\n#.*)*$", "# A better description");
         String edited = Files.readString(file);
         edit("(?m)^breaks .*$", "breaks   NoLostData");

@@ -17,7 +17,7 @@ class BlindSpotsCommandTest {
     };
 
     @Test
-    void whatIsReachedStandsBesideWhatCanBe() {
+    void printsReachedAndPossibleCoverage() {
         Ran ran = Dev.run(SMALL);
         assertThat(ran.err()).isEmpty();
         assertThat(ran.code()).isEqualTo(ExitCode.PASS);

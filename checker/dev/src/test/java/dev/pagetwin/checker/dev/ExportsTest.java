@@ -88,7 +88,7 @@ class ExportsTest {
     }
 
     @Test
-    void whatIsWrittenIsTheSameTwice() throws IOException {
+    void reportsAreReproducible() throws IOException {
         hunt(temp);
         for (String name : List.of("junit.xml", "pages/" + BUG + ".html", "pages/" + BUG + ".cex")) {
             assertThat(temp.resolve(name)).as(name).hasSameBinaryContentAs(hunted.resolve(name));

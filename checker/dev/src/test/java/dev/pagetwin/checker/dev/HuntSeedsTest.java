@@ -26,7 +26,7 @@ class HuntSeedsTest {
     }
 
     @Test
-    void whatIsNotFoundIsNotReached() {
+    void aMissedBugIsInconclusive() {
         Ran ran = Dev.run("hunt", "fork-keeps-write", "--seeds", 2, "--steps", 1, "--json");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();

@@ -30,7 +30,7 @@ class LargeCommandTest {
     }
 
     @Test
-    void whatComesOfItDoesNotDependOnThreads() {
+    void resultDoesNotDependOnThreads() {
         JsonObject one = withoutTiming(large("--json"));
         JsonObject two = withoutTiming(large("--json", "--threads", 2));
         assertThat(two).isEqualTo(one);

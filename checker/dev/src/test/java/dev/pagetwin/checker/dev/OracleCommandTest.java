@@ -75,7 +75,7 @@ class OracleCommandTest {
     }
 
     @Test
-    void whatIsUnknownIsNamed() {
+    void rejectsUnknownNames() {
         Ran part = oracle("--without", "nonsense");
         assertThat(part.code()).isEqualTo(ExitCode.BAD_INPUT);
         assertThat(part.err()).contains("--without nonsense: unknown, expected a part of the oracle");

@@ -62,7 +62,7 @@ class LargeSearchTest {
     }
 
     @Test
-    void whatIsFoundDoesNotDependOnTheThreads() throws InterruptedException {
+    void resultDoesNotDependOnThreads() throws InterruptedException {
         LargeSearch.Found one = search(Designs.reference(), "real", 4 << 10, 3_000, 1);
         LargeSearch.Found two = search(Designs.reference(), "real", 4 << 10, 3_000, 2);
         assertThat(two.calls()).isEqualTo(one.calls());

@@ -42,8 +42,8 @@ final class ContpteBugs {
             contpte("fold-ignores-attribute", "tiny-contpte-protect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
-                        protected boolean alike(long word, long expected) {
-                            return super.alike(PteCodec.withAttrOf(word, expected), expected);
+                        protected boolean matches(long word, long expected) {
+                            return super.matches(PteCodec.withAttrOf(word, expected), expected);
                         }
                     }),
             contpte("fold-accepts-prot-none", "tiny-contpte-protect", AGREEMENT)

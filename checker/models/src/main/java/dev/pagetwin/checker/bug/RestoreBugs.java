@@ -63,8 +63,8 @@ final class RestoreBugs {
             }),
             bug("restore-erases-saved-tags", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
-                protected void restore(int slot, int pfn, byte[] record) {
-                    super.restore(slot, pfn, record);
+                protected void restore(int slot, int pfn, byte[] tags) {
+                    super.restore(slot, pfn, tags);
                     erase(slot);
                 }
             }),
@@ -72,10 +72,10 @@ final class RestoreBugs {
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
-                        protected void restore(int slot, int pfn, byte[] record) {
+                        protected void restore(int slot, int pfn, byte[] tags) {
                             if (env().tryTagLock(pfn)) {
                                 env().setTagged(pfn);
-                                env().writeTags(pfn, record);
+                                env().writeTags(pfn, tags);
                             }
                         }
                     }),
@@ -83,7 +83,7 @@ final class RestoreBugs {
                     .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
-                        protected void restore(int slot, int pfn, byte[] record) {
+                        protected void restore(int slot, int pfn, byte[] tags) {
                             env().tryTagLock(pfn);
                         }
 

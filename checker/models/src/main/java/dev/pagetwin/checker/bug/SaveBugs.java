@@ -26,7 +26,7 @@ final class SaveBugs {
                     }),
             bug("save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
-                protected boolean store(int slot, byte[] record) {
+                protected boolean store(int slot, byte[] tags) {
                     return true;
                 }
             }),
@@ -54,17 +54,17 @@ final class SaveBugs {
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] record) {
-                            return record(slot) != null || super.store(slot, record);
+                        protected boolean store(int slot, byte[] tags) {
+                            return savedTags(slot) != null || super.store(slot, tags);
                         }
                     }),
             bug("save-fails-on-old-tags", "tiny-sync", AGREEMENT)
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] record) {
-                            boolean old = record(slot) != null;
-                            return super.store(slot, record) && !old;
+                        protected boolean store(int slot, byte[] tags) {
+                            boolean old = savedTags(slot) != null;
+                            return super.store(slot, tags) && !old;
                         }
                     }),
             bug("save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {

@@ -23,8 +23,8 @@ final class StoreBugs {
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
                         @Override
-                        protected boolean store(int slot, byte[] record) {
-                            return super.store(slot, isOneRun(record) ? new byte[record.length] : record);
+                        protected boolean store(int slot, byte[] tags) {
+                            return super.store(slot, isOneRun(tags) ? new byte[tags.length] : tags);
                         }
                     }),
             bug("spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
@@ -37,10 +37,10 @@ final class StoreBugs {
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags(Unforgetful::new) {}));
 
-    private static boolean isOneRun(byte[] record) {
-        byte[] alike = new byte[record.length];
-        Arrays.fill(alike, (byte) ((record[0] & 0xf) * 0x11));
-        return Arrays.equals(record, alike);
+    private static boolean isOneRun(byte[] tags) {
+        byte[] uniform = new byte[tags.length];
+        Arrays.fill(uniform, (byte) ((tags[0] & 0xf) * 0x11));
+        return Arrays.equals(tags, uniform);
     }
 
     private static final class ThreeAtMost extends TagRuns {

@@ -131,7 +131,7 @@ class ContpteReachTest {
     }
 
     @Test
-    void whatIsProtectedAtOnceUnfoldsTheBlocksThatItHasAPartOf() {
+    void batchedProtectUnfoldsPartlyCoveredBlocks() {
         Op middle = new Mprotect(A, V1, 2, Prot.RO, false);
         assertThat(folded("tiny-contpte-mprotect", 2, middle, new Batch.Protect(A)))
                 .containsExactly("unfold 0", "unfold 2");

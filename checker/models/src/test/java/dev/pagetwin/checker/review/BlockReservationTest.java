@@ -185,7 +185,7 @@ class BlockReservationTest {
     }
 
     @Test
-    void whatWasPostedTakesPagesWhoseTagsHaveNoRoomAndOursDoesNot() {
+    void onlyThePostedSeriesAcceptsPagesWithoutTagStorage() {
         TagRegion less = new TagRegion(0, 1024, 1024, 24, 2, Region.RATIO);
         assertThat(new RfcBlockRange.V3(less).fits(512, 512)).isTrue();
         assertThat(new BlockRange(less).fits(512, 512)).isFalse();

@@ -163,7 +163,7 @@ class TagStorageCountsTest {
     }
 
     @Test
-    void whatWasPostedIsBalancedIfFreedWholeEvenWhereItsBlocksAreWrong() {
+    void postedSeriesBalancesWholeFreesDespiteWrongBlocks() {
         everywhere(SIZES, (block, order, first) -> {
             for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedWhole(way, 0, block, order, first)).isEqualTo(Outcome.BALANCED);
@@ -172,7 +172,7 @@ class TagStorageCountsTest {
     }
 
     @Test
-    void whatWasPostedIsBalancedInBlocksOfOnePage() {
+    void postedSeriesBalancesSinglePageBlocks() {
         everywhere(List.of(1), (block, order, first) -> {
             for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedPageByPage(way, 0, block, order, first)).isEqualTo(Outcome.BALANCED);

@@ -67,7 +67,7 @@ class CoveragePointsTest {
     }
 
     @Test
-    void whatIsOpenIsWhatTheTablesSay() {
+    void reachablePointsMatchTheTables() {
         int rejections =
                 Ops.KINDS.stream().mapToInt(kind -> kind.rejections().size()).sum();
         assertThat(CoveragePoints.open(CoveragePoints.Group.REJECTIONS)).hasSize(rejections);

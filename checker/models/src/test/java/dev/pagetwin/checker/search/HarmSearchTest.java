@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HarmSearchTest {
-    private static Counterexample told(String id, long steps) throws IOException, CexException {
+    private static Counterexample withHarm(String id, long steps) throws IOException, CexException {
         SeededBug bug = SeededBugs.ALL.stream()
                 .filter(one -> one.id().equals(id))
                 .findFirst()
@@ -27,9 +27,9 @@ class HarmSearchTest {
     }
 
     @Test
-    void whatADifferenceComesToIsFound() throws IOException, CexException {
+    void findsTheUserVisibleEffectOfADivergence() throws IOException, CexException {
         Counterexample.End end =
-                Objects.requireNonNull(told("fork-keeps-exclusive", 20_000).end());
+                Objects.requireNonNull(withHarm("fork-keeps-exclusive", 20_000).end());
         assertThat(end.steps()).isNotEmpty();
         assertThat(end.harm().words()).contains("tags");
     }
@@ -38,6 +38,6 @@ class HarmSearchTest {
     @ParameterizedTest
     @ValueSource(strings = {"allocation-ignores-priority", "ptep-get-forgets-young", "reference-clears-one"})
     void aDifferenceThatNobodyCanFeelDoesNoHarm(String id) throws IOException, CexException {
-        assertThat(told(id, 20_000).end()).isNull();
+        assertThat(withHarm(id, 20_000).end()).isNull();
     }
 }

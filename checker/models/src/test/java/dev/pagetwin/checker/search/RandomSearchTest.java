@@ -53,7 +53,7 @@ class RandomSearchTest {
     /** Two bugs change the state but rarely a result; the third leaks tag storage. */
     @ParameterizedTest
     @ValueSource(strings = {"move-forgets-slot", "mremap-loses-dirty", "adi-zap-leaks-tags"})
-    void whatIsFoundByResultsAloneIsFoundAgain(String id) {
+    void aDivergenceInResultsReproduces(String id) {
         SeededBug bug = Objects.requireNonNull(SeededBugs.named(id));
         Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
         RandomSearch search = new RandomSearch(preset, bug.design(), Compare.RESULTS);

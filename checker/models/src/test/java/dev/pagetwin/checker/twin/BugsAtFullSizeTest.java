@@ -30,7 +30,7 @@ class BugsAtFullSizeTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyBugDivergesAlikeWithRealPages() {
+    Stream<DynamicTest> everyBugAlsoDivergesWithRealPages() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     Counterexample cex = read(bug);

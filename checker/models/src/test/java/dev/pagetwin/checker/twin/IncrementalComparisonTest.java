@@ -41,7 +41,7 @@ class IncrementalComparisonTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyCounterexampleDivergesAlikeInBothModes() {
+    Stream<DynamicTest> everyCounterexampleHasTheSameDivergenceInBothModes() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     Counterexample cex = read(bug);
@@ -85,10 +85,10 @@ class IncrementalComparisonTest {
 
     @TestFactory
     Stream<DynamicTest> singlePassCountsMatchTheAccounting() {
-        return Presets.ALL.stream().map(preset -> DynamicTest.dynamicTest(preset.name(), () -> countsAlike(preset)));
+        return Presets.ALL.stream().map(preset -> DynamicTest.dynamicTest(preset.name(), () -> assertSameCounts(preset)));
     }
 
-    private static void countsAlike(Preset preset) {
+    private static void assertSameCounts(Preset preset) {
         ReferenceCounts counted = new ReferenceCounts(preset.bounds());
         Generator generator = GENERATORS.computeIfAbsent(preset.name(), name -> new Generator(preset));
         for (int seed = 0; seed < 4; seed++) {

@@ -106,7 +106,7 @@ class PartsTest {
     }
 
     @Test
-    void whatAKernelDoesUnaskedIsFoundBeforeTheNextStep() {
+    void detectsAChangeBetweenSteps() {
         Divergence found = Objects.requireNonNull(restless(Ablation.NOTHING));
         assertThat(found.differences()).extracting(Difference::path).contains("between steps / page p0 / tags");
         assertThat(OracleChecks.detecting(found)).contains("page-tags");
@@ -142,7 +142,7 @@ class PartsTest {
     }
 
     @Test
-    void whatAKernelThrowsIsFoundByThatPartAloneAtItsStep() throws DesignException {
+    void onlyTheCrashCheckDetectsAnException() throws DesignException {
         Design design = Designs.ofClass(Thrower.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(Ablation.NOTHING, design));
         assertThat(found.failure()).isEqualTo(FailureClass.CRASH);
@@ -164,7 +164,7 @@ class PartsTest {
 
     /** JIT-compiled code omits the message, so including it would make the output depend on earlier runs. */
     @Test
-    void whatTheVirtualMachineThrowsIsTheSameHoweverOftenItHappened() throws DesignException {
+    void jvmExceptionTextDoesNotDependOnTheJit() throws DesignException {
         Design design = Designs.ofClass(Beyond.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(Ablation.NOTHING, design));
         assertThat(found.differences())
@@ -183,7 +183,7 @@ class PartsTest {
     }
 
     @Test
-    void whatIsOffIsPassedOverAndTheRestIsNot() {
+    void skipsOnlyDisabledChecks() {
         Divergence all = Objects.requireNonNull(restless(Ablation.NOTHING));
         Set<String> speaking = OracleChecks.detecting(all);
         assertThat(restless(Ablation.of(speaking))).isNull();

@@ -98,15 +98,15 @@ final class History {
         Map<Integer, List<String>> parts = new TreeMap<>();
         for (Lane lane : lanes) {
             boolean own = involved.contains(lane.name()) || isOf(lane.name(), involved);
-            boolean told = false;
+            boolean involvedBefore = false;
             for (Lane.Change change : lane.changes()) {
                 boolean names = own || names(change.text(), involved);
                 // Also report a reference that was just dropped.
-                if (names || told) {
+                if (names || involvedBefore) {
                     parts.computeIfAbsent(change.step(), step -> new ArrayList<>())
                             .add(sentence(lane.name(), change));
                 }
-                told = names;
+                involvedBefore = names;
             }
         }
         List<Sentence> sentences = new ArrayList<>();

@@ -166,20 +166,20 @@ public final class CexText {
     }
 
     private void disagreement(@Nullable Divergence found) {
-        Divergence said = cex.divergence();
+        Divergence divergence = cex.divergence();
         lines.add("");
-        String what = said.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
-        String breaks = said.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", said.broken());
-        Wrap.words("", "It " + said.failure().verdict() + what + said.step() + breaks)
+        String what = divergence.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
+        String breaks = divergence.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", divergence.broken());
+        Wrap.words("", "It " + divergence.failure().verdict() + what + divergence.step() + breaks)
                 .forEach(line -> lines.add(paint.bad(line)));
-        for (Difference d : said.differences()) {
+        for (Difference d : divergence.differences()) {
             lines.addAll(Wrap.words("  ", d.path() + ":  spec " + d.spec() + "  |  impl " + d.impl()));
         }
-        String where = Thrown.where(said);
+        String where = Thrown.where(divergence);
         if (where != null) {
             lines.addAll(Wrap.words("  ", where));
         }
-        if (found == null || found.step() != said.step() || found.failure() != said.failure()) {
+        if (found == null || found.step() != divergence.step() || found.failure() != divergence.failure()) {
             String now = found == null ? "the implementation matches the specification" : "it " + found.summary();
             Wrap.words("  ", "On replay, " + now + ".").forEach(line -> lines.add(paint.bad(line)));
         }

@@ -38,7 +38,7 @@ public final class Lanes {
     public static List<Lane> of(RecordedRun recording) {
         Lanes lanes = new Lanes(recording);
         lanes.follow(frame -> held(frame, Cells::of), false);
-        lanes.follow(Lanes::records, false);
+        lanes.follow(Lanes::savedTags, false);
         lanes.follow(frame -> held(frame, Cells::counters), true);
         return List.copyOf(lanes.lanes);
     }
@@ -92,12 +92,12 @@ public final class Lanes {
     }
 
     /** Saved tags exist only in the implementation; the specification has expected tags. */
-    private static Map<String, Held> records(RecordedRun.Frame frame) {
+    private static Map<String, Held> savedTags(RecordedRun.Frame frame) {
         Map<String, Held> held = new LinkedHashMap<>();
-        List<String> records = frame.implOnly().records();
-        for (int slot = 0; slot < records.size(); slot++) {
+        List<String> savedTags = frame.implOnly().savedTags();
+        for (int slot = 0; slot < savedTags.size(); slot++) {
             String name = frame.spec().machine().bounds().slotIds().get(slot) + SAVED_TAGS;
-            String tags = records.get(slot);
+            String tags = savedTags.get(slot);
             held.put(name, new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
         return held;

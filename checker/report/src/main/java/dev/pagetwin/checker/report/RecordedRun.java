@@ -40,10 +40,10 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     /**
      * Implementation-only state.
      *
-     * @param records each swap slot's saved tags as hexadecimal digits; empty if it has none
+     * @param savedTags each swap slot's saved tags as hexadecimal digits; empty if it has none
      * @param words the raw non-empty PTEs, keyed by mm and virtual page
      */
-    public record ImplOnlyState(List<String> records, Map<String, Long> words) {}
+    public record ImplOnlyState(List<String> savedTags, Map<String, Long> words) {}
 
     /** Replays the counterexample on the design. */
     public static RecordedRun of(Counterexample cex, Design design) {
@@ -81,17 +81,17 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     private static ImplOnlyState implOnly(Twin twin, Machine spec) {
         try {
             HiddenState hiddenState = twin.hiddenState();
-            List<String> records = new ArrayList<>();
+            List<String> savedTags = new ArrayList<>();
             for (int slot = 0; slot < spec.bounds().slots(); slot++) {
                 StringBuilder tags = new StringBuilder();
                 for (int granule = 0;
                         hiddenState.kept(slot) && granule < spec.bounds().granules();
                         granule++) {
-                    tags.append(Integer.toHexString(hiddenState.record(slot, granule)));
+                    tags.append(Integer.toHexString(hiddenState.savedTag(slot, granule)));
                 }
-                records.add(tags.toString());
+                savedTags.add(tags.toString());
             }
-            return new ImplOnlyState(List.copyOf(records), twin.words());
+            return new ImplOnlyState(List.copyOf(savedTags), twin.words());
         } catch (RuntimeException e) {
             return new ImplOnlyState(List.of(), Map.of());
         }

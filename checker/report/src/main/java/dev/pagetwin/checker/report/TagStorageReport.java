@@ -55,7 +55,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         for (int i = 0; i < grid.size(); i++) {
             Row row = grid.get(i);
             int first = row.order();
-            while (i + 1 < grid.size() && alike(row, grid.get(i + 1))) {
+            while (i + 1 < grid.size() && sameOutcome(row, grid.get(i + 1))) {
                 i++;
             }
             int last = grid.get(i).order();
@@ -78,7 +78,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
         return new Table(all.toArray(String[]::new));
     }
 
-    private static boolean alike(Row row, Row next) {
+    private static boolean sameOutcome(Row row, Row next) {
         return row.everywhere()
                 && next.everywhere()
                 && row.start() == next.start()

@@ -142,7 +142,7 @@ class PagesInBrowser {
     /** The timelines grow with the run and scroll to the selected step. */
     @ParameterizedTest
     @CsvSource({"mte, unuse-forgets-restore", "adi, adi-save-does-nothing", "contpte, convert-forgets-dirty"})
-    void whatDiffersIsSeenWholeOnATelephone(String category, String bug) throws Exception {
+    void differencesFitAPhoneScreen(String category, String bug) throws Exception {
         browser.size(400, 900);
         open("small-" + bug, Pages.page(Pages.of(category, bug)), "");
         String seen = "(e => { const r = e.getBoundingClientRect(); return r.left >= 0 && r.right <= 400 "

@@ -24,16 +24,16 @@ final class Schema {
 
     private void check(String at, JsonObject schema, JsonElement value) {
         for (String word : schema.keySet()) {
-            JsonElement said = schema.get(word);
+            JsonElement constraint = schema.get(word);
             switch (word) {
-                case "type" -> type(at, said, value);
-                case "enum" -> expect(said.getAsJsonArray().contains(value), at, value + " is not one of " + said);
+                case "type" -> type(at, constraint, value);
+                case "enum" -> expect(constraint.getAsJsonArray().contains(value), at, value + " is not one of " + constraint);
                 case "required" ->
-                    said.getAsJsonArray()
+                    constraint.getAsJsonArray()
                             .forEach(name ->
                                     expect(value.getAsJsonObject().has(name.getAsString()), at, "lacks " + name));
                 case "properties" ->
-                    said.getAsJsonObject().asMap().forEach((name, of) -> {
+                    constraint.getAsJsonObject().asMap().forEach((name, of) -> {
                         if (value.getAsJsonObject().has(name)) {
                             check(
                                     at + "/" + name,
@@ -48,7 +48,7 @@ final class Schema {
                                     expect(schema.getAsJsonObject("properties").has(name), at, "has " + name + " too"));
                 case "items" -> {
                     if (value.isJsonArray()) {
-                        value.getAsJsonArray().forEach(item -> check(at + "/*", said.getAsJsonObject(), item));
+                        value.getAsJsonArray().forEach(item -> check(at + "/*", constraint.getAsJsonObject(), item));
                     }
                 }
                 default -> expect(SAYS_NOTHING.contains(word), at, "unknown word " + word);

@@ -49,14 +49,14 @@ class ExploreReportTest {
     }
 
     @Test
-    void whatADepthCutsOffIsNotHeldAgainstThePreset() throws IOException {
+    void depthLimitDoesNotCountAsUnreachableOperations() throws IOException {
         ExploreReport report = report(boastful(), true, 3);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: tiny-boast, the depth of 3 steps was reached");
     }
 
     @Test
-    void whatWasNotReachedIsListed() throws IOException {
+    void listsCoverageGaps() throws IOException {
         ExploreReport report = report(UNMAP, true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
         assertThat(report.rejectionsNeverGiven())

@@ -170,9 +170,9 @@ public final class SparkEngine implements ClusterProvider {
 
     /** The first line of the exception's message. */
     static String line(Throwable e) {
-        String said = String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");
-        return said.isEmpty() || said.equals("null")
+        String message = String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");
+        return message.isEmpty() || message.equals("null")
                 ? e.getClass().getSimpleName().toLowerCase(Locale.ROOT)
-                : said;
+                : message;
     }
 }

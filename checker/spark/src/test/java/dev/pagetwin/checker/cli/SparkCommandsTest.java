@@ -124,7 +124,7 @@ class SparkCommandsTest {
     }
 
     @Test
-    void aKernelFailsAlike() throws IOException {
+    void aKernelGivesTheSameFailure() throws IOException {
         FakeCache.fill(temp);
         Path caught = Files.createDirectory(temp.resolve("caught"));
         Ran.committed(caught, "adi-zap-leaks-tags");

@@ -64,17 +64,17 @@ final class PerSlotStoreInC extends StoreInC {
         packed = null;
     }
 
-    private List<byte @Nullable []> records() {
-        List<byte @Nullable []> records = new ArrayList<>();
+    private List<byte @Nullable []> allSavedTags() {
+        List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
-            records.add(record(Ids.slot(slot)));
+            savedTags.add(savedTags(Ids.slot(slot)));
         }
-        return records;
+        return savedTags;
     }
 
     private boolean hasOnlySavedTags() {
         long[] kept = calls().state();
-        calls().load(records());
+        calls().load(allSavedTags());
         boolean same = Arrays.equals(kept, calls().state());
         calls().load(kept);
         return same;
@@ -88,23 +88,23 @@ final class PerSlotStoreInC extends StoreInC {
                 throw new IllegalStateException(
                         "the C code has state besides each slot's saved tags; use --symmetry off");
             }
-            made = pack(records());
+            made = pack(allSavedTags());
             packed = made;
         }
         return made;
     }
 
     /** Packs each slot number and its saved tags into words. */
-    private long[] pack(List<byte @Nullable []> records) {
+    private long[] pack(List<byte @Nullable []> savedTags) {
         int words = env().geometry().tagBytes() + 7 >> 3;
-        long[] out = new long[records.size() * (1 + words)];
+        long[] out = new long[savedTags.size() * (1 + words)];
         int at = 0;
-        for (int slot = 0; slot < records.size(); slot++) {
-            byte[] record = records.get(slot);
-            if (record != null) {
+        for (int slot = 0; slot < savedTags.size(); slot++) {
+            byte[] tags = savedTags.get(slot);
+            if (tags != null) {
                 out[at++] = slot;
-                for (int i = 0; i < record.length; i++) {
-                    out[at + (i >> 3)] |= (record[i] & 0xffL) << 8 * (i & 7);
+                for (int i = 0; i < tags.length; i++) {
+                    out[at + (i >> 3)] |= (tags[i] & 0xffL) << 8 * (i & 7);
                 }
                 at += words;
             }
@@ -115,18 +115,18 @@ final class PerSlotStoreInC extends StoreInC {
     @Override
     public void load(long[] saved) {
         int words = env().geometry().tagBytes() + 7 >> 3;
-        List<byte @Nullable []> records = new ArrayList<>();
+        List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
-            records.add(null);
+            savedTags.add(null);
         }
         for (int at = 0; at < saved.length; at += 1 + words) {
-            byte[] record = new byte[env().geometry().tagBytes()];
-            for (int i = 0; i < record.length; i++) {
-                record[i] = (byte) (saved[at + 1 + (i >> 3)] >>> 8 * (i & 7));
+            byte[] tags = new byte[env().geometry().tagBytes()];
+            for (int i = 0; i < tags.length; i++) {
+                tags[i] = (byte) (saved[at + 1 + (i >> 3)] >>> 8 * (i & 7));
             }
-            records.set((int) saved[at], record);
+            savedTags.set((int) saved[at], tags);
         }
-        calls().load(records);
+        calls().load(savedTags);
         forget();
         packed = saved;
     }

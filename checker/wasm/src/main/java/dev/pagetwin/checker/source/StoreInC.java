@@ -120,7 +120,7 @@ class StoreInC extends Mte {
     // ---- state inspection
 
     /** The slot's saved tags, or null. */
-    final byte @Nullable [] record(@SlotNo int slot) {
+    final byte @Nullable [] savedTags(@SlotNo int slot) {
         TagCalls asked = calls();
         if (!known[slot]) {
             savedTagsCache[slot] = asked.peekSavedTags(slot);
@@ -131,11 +131,11 @@ class StoreInC extends Mte {
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
-        byte[] record = record(slot);
-        if (record != null) {
-            NibbleTags.unpack(record, 0, out);
+        byte[] tags = savedTags(slot);
+        if (tags != null) {
+            NibbleTags.unpack(tags, 0, out);
         }
-        return record != null;
+        return tags != null;
     }
 
     @Override
@@ -149,7 +149,7 @@ class StoreInC extends Mte {
 
     @Override
     public boolean hasLeakedTags(@SlotNo int slot) {
-        return env().slotFree(slot) && record(slot) != null;
+        return env().slotFree(slot) && savedTags(slot) != null;
     }
 
     // ---- snapshots

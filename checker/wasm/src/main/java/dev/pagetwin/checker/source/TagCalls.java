@@ -416,12 +416,12 @@ final class TagCalls {
     }
 
     /** Resets the C state and saves these tags, indexed by slot. Null elements are skipped. */
-    void load(List<byte @Nullable []> records) {
+    void load(List<byte @Nullable []> savedTags) {
         heap.load(START);
-        for (int at = 0; at < records.size(); at++) {
-            byte[] record = records.get(at);
-            if (record != null) {
-                System.arraycopy(record, 0, source, 0, source.length);
+        for (int at = 0; at < savedTags.size(); at++) {
+            byte[] tags = savedTags.get(at);
+            if (tags != null) {
+                System.arraycopy(tags, 0, source, 0, source.length);
                 prepare(SOURCE, Ids.slot(at), 1);
             }
         }

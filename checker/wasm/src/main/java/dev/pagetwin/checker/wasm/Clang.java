@@ -120,11 +120,11 @@ public record Clang(Path clang, Path linker) {
     private static void run(Path program, List<String> options, Path made) throws SourceException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(options);
-        Subprocess.Result said = new Subprocess(command)
+        Subprocess.Result result = new Subprocess(command)
                 .run(Path.of(String.valueOf(made.toAbsolutePath().getParent())), LIMIT);
-        if (!said.succeeded()) {
-            List<String> lines = said.err().lines().toList();
-            throw new SourceException(lines.isEmpty() ? List.of(program + ": " + said.errorLine()) : lines);
+        if (!result.succeeded()) {
+            List<String> lines = result.err().lines().toList();
+            throw new SourceException(lines.isEmpty() ? List.of(program + ": " + result.errorLine()) : lines);
         }
     }
 }

@@ -80,14 +80,14 @@ public class ContpteTables extends PageTables {
     /** Whether all PTEs of the block map consecutive PFNs and match, ignoring young, dirty and {@code PTE_CONT}. */
     protected boolean isUniform(int mm, int va, long pte) {
         for (int i = 0; i < block; i++) {
-            if (!alike(word(mm, va - i), PteCodec.advance(pte, -i))) {
+            if (!matches(word(mm, va - i), PteCodec.advance(pte, -i))) {
                 return false;
             }
         }
         return true;
     }
 
-    protected boolean alike(long word, long expected) {
+    protected boolean matches(long word, long expected) {
         return PteCodec.common(word) == PteCodec.common(expected);
     }
 

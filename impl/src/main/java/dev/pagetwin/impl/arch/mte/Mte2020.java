@@ -24,17 +24,17 @@ public class Mte2020 extends MteSwapTags {
     /** Restores explicitly, because shmem swap-in installs no PTE. */
     @Override
     public void shmemSwapIn(int offset, @SlotNo int slot, @PfnNo int pfn) {
-        byte[] record = record(slot);
-        if (record != null) {
-            flag(pfn, () -> env().writeTags(pfn, record));
+        byte[] packed = savedTags(slot);
+        if (packed != null) {
+            flag(pfn, () -> env().writeTags(pfn, packed));
         }
     }
 
     /** {@code mte_sync_tags}: two processes that share a swapped page both restore it. */
     private void syncTags(long oldPte, @PfnNo int pfn) {
-        byte[] record = PteCodec.isSwap(oldPte) ? record(slot(oldPte)) : null;
-        if (record != null && (restoresTwice() || !env().tagged(pfn))) {
-            flag(pfn, () -> env().writeTags(pfn, record));
+        byte[] packed = PteCodec.isSwap(oldPte) ? savedTags(slot(oldPte)) : null;
+        if (packed != null && (restoresTwice() || !env().tagged(pfn))) {
+            flag(pfn, () -> env().writeTags(pfn, packed));
         } else {
             clearTags(pfn);
         }

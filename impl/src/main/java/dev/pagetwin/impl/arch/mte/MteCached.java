@@ -17,9 +17,9 @@ public class MteCached extends MteSwapTags {
 
     @Override
     public void swapCacheRead(@SlotNo int slot, @PfnNo int pfn) {
-        byte[] record = record(slot);
-        if (record != null) {
-            restore(slot, pfn, record);
+        byte[] tags = savedTags(slot);
+        if (tags != null) {
+            restore(slot, pfn, tags);
             erase(slot);
             taken.set(slot);
         }
@@ -33,9 +33,9 @@ public class MteCached extends MteSwapTags {
     }
 
     @Override
-    protected boolean store(@SlotNo int slot, byte[] record) {
+    protected boolean store(@SlotNo int slot, byte[] tags) {
         taken.clear(slot);
-        return super.store(slot, record);
+        return super.store(slot, tags);
     }
 
     @Override
@@ -56,19 +56,19 @@ public class MteCached extends MteSwapTags {
     /** Serialises the saved tags, then one bit per slot. */
     @Override
     public long[] save() {
-        long[] records = super.save();
+        long[] savedTags = super.save();
         long[] bits = taken.toLongArray();
-        long[] saved = Arrays.copyOf(records, records.length + wordsOfBits());
-        System.arraycopy(bits, 0, saved, records.length, bits.length);
+        long[] saved = Arrays.copyOf(savedTags, savedTags.length + wordsOfBits());
+        System.arraycopy(bits, 0, saved, savedTags.length, bits.length);
         return saved;
     }
 
     @Override
     public void load(long[] saved) {
-        int records = saved.length - wordsOfBits();
-        super.load(Arrays.copyOf(saved, records));
+        int savedTags = saved.length - wordsOfBits();
+        super.load(Arrays.copyOf(saved, savedTags));
         taken.clear();
-        taken.or(BitSet.valueOf(Arrays.copyOfRange(saved, records, saved.length)));
+        taken.or(BitSet.valueOf(Arrays.copyOfRange(saved, savedTags, saved.length)));
     }
 
     private int wordsOfBits() {

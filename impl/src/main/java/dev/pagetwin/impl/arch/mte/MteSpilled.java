@@ -23,9 +23,9 @@ public class MteSpilled extends MteSwapTags {
         this(1);
     }
 
-    /** @param records the number of pages whose saved tags may stay in memory, excluding prefetched ones */
-    public MteSpilled(int records) {
-        super(tagBytes -> new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) records * tagBytes));
+    /** @param pages the number of pages whose saved tags may stay in memory, excluding prefetched ones */
+    public MteSpilled(int pages) {
+        super(tagBytes -> new SpillingTagStore(new SlabTagStore(tagBytes), tagBytes, (long) pages * tagBytes));
     }
 
     @Override

@@ -24,7 +24,7 @@ public class MteSwapTags extends Mte {
     private static final long[] NOTHING = {};
 
     private final IntFunction<? extends SavedTagStore> maker;
-    private @MonotonicNonNull SavedTagStore records;
+    private @MonotonicNonNull SavedTagStore tagStore;
 
     /** Scratch buffer for restore, which must not allocate. */
     private byte[] found = new byte[0];
@@ -45,13 +45,13 @@ public class MteSwapTags extends Mte {
     }
 
     /** The store for saved tags. */
-    protected final SavedTagStore records() {
-        SavedTagStore made = records;
+    protected final SavedTagStore tagStore() {
+        SavedTagStore made = tagStore;
         if (made == null) {
             made = maker.apply(env().geometry().tagBytes());
             found = new byte[env().geometry().tagBytes()];
             saving = new byte[env().geometry().tagBytes()];
-            records = made;
+            tagStore = made;
         }
         return made;
     }
@@ -69,7 +69,7 @@ public class MteSwapTags extends Mte {
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
-        records();
+        tagStore();
         env().readTags(pfn, saving);
         return store(slot, saving);
     }
@@ -80,19 +80,19 @@ public class MteSwapTags extends Mte {
     }
 
     /** Stores the slot's saved tags, replacing any older ones. */
-    protected boolean store(@SlotNo int slot, byte[] record) {
-        return put(key(slot), record);
+    protected boolean store(@SlotNo int slot, byte[] tags) {
+        return put(key(slot), tags);
     }
 
-    private boolean put(long key, byte[] record) {
-        int before = records().size();
-        boolean kept = records().put(key, record);
+    private boolean put(long key, byte[] tags) {
+        int before = tagStore().size();
+        boolean kept = tagStore().put(key, tags);
         count(key, before);
         return kept;
     }
 
     private void count(long key, int before) {
-        countByDevice[(int) (key >>> TYPE_SHIFT)] += records().size() - before;
+        countByDevice[(int) (key >>> TYPE_SHIFT)] += tagStore().size() - before;
     }
 
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
@@ -103,26 +103,26 @@ public class MteSwapTags extends Mte {
     }
 
     /** The slot's saved tags, or null. The next call reuses the buffer. May sleep if the store is file-backed. */
-    protected final byte @Nullable [] record(@SlotNo int slot) {
-        return records().read(key(slot), found) ? found : null;
+    protected final byte @Nullable [] savedTags(@SlotNo int slot) {
+        return tagStore().read(key(slot), found) ? found : null;
     }
 
     /** Frees the slot's saved tags, if any. */
     protected final void erase(@SlotNo int slot) {
         long key = key(slot);
-        int before = records().size();
-        records().remove(key);
+        int before = tagStore().size();
+        tagStore().remove(key);
         count(key, before);
     }
 
     /** Prefetches the slot's saved tags into memory for {@link #swapRestore}. */
     protected void stage(@SlotNo int slot) {
-        records().stage(key(slot));
+        tagStore().stage(key(slot));
     }
 
     /** Releases the prefetched tags of slots without {@code SWAP_HAS_CACHE}. Returns the number that remain. */
     protected final int unstage() {
-        return records().unstage(key -> {
+        return tagStore().unstage(key -> {
             int device = (int) (key >>> TYPE_SHIFT);
             return env().slotHasCache(Ids.slot(env().geometry().firstSlot(device) + (int) key));
         });
@@ -133,7 +133,7 @@ public class MteSwapTags extends Mte {
     @Override
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        if (records().get(key(slot), found)) {
+        if (tagStore().get(key(slot), found)) {
             restore(slot, pfn, found);
         }
     }
@@ -142,9 +142,9 @@ public class MteSwapTags extends Mte {
      * {@code mte_restore_tags}: writes the tags, then sets {@code PG_mte_tagged}. Skips a tagged page, whose tags are
      * newer.
      */
-    protected void restore(@SlotNo int slot, @PfnNo int pfn, byte[] record) {
+    protected void restore(@SlotNo int slot, @PfnNo int pfn, byte[] tags) {
         if (env().tryTagLock(pfn)) {
-            env().writeTags(pfn, record);
+            env().writeTags(pfn, tags);
             env().setTagged(pfn);
         }
     }
@@ -157,7 +157,7 @@ public class MteSwapTags extends Mte {
     public int untaggedSlots(@SlotNo int slot) {
         Geometry geometry = env().geometry();
         int left = geometry.slotsPerDevice() - geometry.offsetOnDevice(slot);
-        return Math.min(left, records().absent(key(slot)));
+        return Math.min(left, tagStore().absent(key(slot)));
     }
 
     @Override
@@ -179,11 +179,11 @@ public class MteSwapTags extends Mte {
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
-        byte[] record = record(slot);
-        if (record == null) {
+        byte[] tags = savedTags(slot);
+        if (tags == null) {
             return false;
         }
-        NibbleTags.unpack(record, 0, tagsOut);
+        NibbleTags.unpack(tags, 0, tagsOut);
         return true;
     }
 
@@ -198,7 +198,7 @@ public class MteSwapTags extends Mte {
 
     @Override
     public boolean hasLeakedTags(@SlotNo int slot) {
-        return env().slotFree(slot) && record(slot) != null;
+        return env().slotFree(slot) && savedTags(slot) != null;
     }
 
     // ---- snapshots
@@ -211,18 +211,18 @@ public class MteSwapTags extends Mte {
     /** Serialises the saved tags in slot order: the slot, then its tags at eight bytes per word. */
     @Override
     public long[] save() {
-        if (records().size() == 0) {
+        if (tagStore().size() == 0) {
             return NOTHING;
         }
         int words = wordsPerPage();
         long[] saved = new long[env().geometry().slots() * (1 + words)];
         int at = 0;
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
-            byte[] record = record(Ids.slot(slot));
-            if (record != null) {
+            byte[] tags = savedTags(Ids.slot(slot));
+            if (tags != null) {
                 saved[at++] = slot;
-                for (int i = 0; i < record.length; i++) {
-                    saved[at + (i >> 3)] |= (record[i] & 0xffL) << ((i & 7) << 3);
+                for (int i = 0; i < tags.length; i++) {
+                    saved[at + (i >> 3)] |= (tags[i] & 0xffL) << ((i & 7) << 3);
                 }
                 at += words;
             }
@@ -233,16 +233,16 @@ public class MteSwapTags extends Mte {
     @Override
     public void load(long[] saved) {
         int words = wordsPerPage();
-        if (records().size() > 0) {
-            records().clear();
+        if (tagStore().size() > 0) {
+            tagStore().clear();
             Arrays.fill(countByDevice, 0);
         }
         for (int at = 0; at < saved.length; at += 1 + words) {
-            byte[] record = saving;
-            for (int i = 0; i < record.length; i++) {
-                record[i] = (byte) (saved[at + 1 + (i >> 3)] >>> ((i & 7) << 3));
+            byte[] tags = saving;
+            for (int i = 0; i < tags.length; i++) {
+                tags[i] = (byte) (saved[at + 1 + (i >> 3)] >>> ((i & 7) << 3));
             }
-            put(key(Ids.slot((int) saved[at])), record);
+            put(key(Ids.slot((int) saved[at])), tags);
         }
     }
 

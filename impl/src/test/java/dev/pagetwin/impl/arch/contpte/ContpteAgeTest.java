@@ -122,7 +122,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void whatGoesTogetherIsYoungIfOneOfItIs() {
+    void aBatchIsYoungIfOnePteIs() {
         old();
         ok(k.age.touch(0, 3));
         assertThat(PteCodec.isYoung(tables.getAndClearAll(0, 0, 4))).isTrue();

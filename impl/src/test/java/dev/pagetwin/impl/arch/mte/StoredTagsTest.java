@@ -46,12 +46,12 @@ class StoredTagsTest {
         private long readsInRestores;
         private long restores;
 
-        Watched(int records) {
-            super(records);
+        Watched(int tagStore) {
+            super(tagStore);
         }
 
         SpillingTagStore spilled() {
-            return (SpillingTagStore) records();
+            return (SpillingTagStore) tagStore();
         }
 
         @Override
@@ -62,8 +62,8 @@ class StoredTagsTest {
         }
 
         @Override
-        protected void restore(int slot, int pfn, byte[] record) {
-            super.restore(slot, pfn, record);
+        protected void restore(int slot, int pfn, byte[] tags) {
+            super.restore(slot, pfn, tags);
             restores++;
         }
     }

@@ -34,7 +34,7 @@ public final class Campaign {
 
 
 
-    private record Run(int place, long number, int most) {}
+    private record Run(int index, long number, int most) {}
 
     /** @param presets the presets, already adapted to the design */
     public Campaign(Cluster cluster, DesignName design, List<Preset> presets, long seed) {
@@ -108,17 +108,17 @@ public final class Campaign {
                     design,
                     presets.stream().map(Preset::name).toList(),
                     seed,
-                    part.stream().mapToInt(Run::place).toArray(),
+                    part.stream().mapToInt(Run::index).toArray(),
                     part.stream().mapToLong(Run::number).toArray(),
                     part.stream().mapToInt(Run::most).toArray()));
         }
         List<CampaignRuns.Result> seen = cluster.run(jobs);
         for (int shard = 0; shard < shards; shard++) {
             CampaignRuns.Result one = seen.get(shard);
-            one.reached().forEach((place, coverage) -> reached[place].add(coverage));
-            one.nanos().forEach((place, time) -> nanos[place] += time);
+            one.reached().forEach((index, coverage) -> reached[index].add(coverage));
+            one.nanos().forEach((index, time) -> nanos[index] += time);
             List<Run> done = parts.get(shard).subList(0, one.done());
-            done.forEach(run -> begun[run.place()]++);
+            done.forEach(run -> begun[run.index()]++);
             if (one.disagrees()) {
                 return done.get(done.size() - 1);
             }
@@ -128,7 +128,7 @@ public final class Campaign {
 
     /** Reproduces the diverging run locally, then looks briefly for a more informative one. */
     private RandomSearch.Found reproduce(Run run, long turn, Predicate<RandomSearch.Found> telling) {
-        Preset preset = presets.get(run.place());
+        Preset preset = presets.get(run.index());
         Design known = design.design();
         RandomSearch again = CampaignRuns.search(preset.name(), known);
         again.skipTo(run.number());
@@ -143,9 +143,9 @@ public final class Campaign {
         RandomSearch after = CampaignRuns.search(preset.name(), known);
         after.skipTo(run.number() + 1);
         RandomSearch.Found better = after.run(seed, Limit.ofSteps(turn), Progress.NONE, telling);
-        reached[run.place()].add(after.coverage());
-        begun[run.place()] += after.runs() - run.number() - 1;
-        nanos[run.place()] += System.nanoTime() - before;
+        reached[run.index()].add(after.coverage());
+        begun[run.index()] += after.runs() - run.number() - 1;
+        nanos[run.index()] += System.nanoTime() - before;
         return better == null ? found : better;
     }
 

@@ -18,11 +18,11 @@ import java.util.TreeMap;
  * One shard's runs in a {@link Campaign}, in order.
  *
  * @param presets the preset names
- * @param places each run's index into {@code presets}
+ * @param indices each run's index into {@code presets}
  * @param runs each run's number within its preset
  * @param most each run's step limit
  */
-record CampaignRuns(DesignName design, List<String> presets, long seed, int[] places, long[] runs, int[] most)
+record CampaignRuns(DesignName design, List<String> presets, long seed, int[] indices, long[] runs, int[] most)
         implements Cluster.Job<CampaignRuns.Result> {
     private static final long serialVersionUID = 1L;
 
@@ -51,17 +51,17 @@ record CampaignRuns(DesignName design, List<String> presets, long seed, int[] pl
         Map<Integer, Long> nanos = new TreeMap<>();
         int done = 0;
         boolean disagrees = false;
-        while (done < places.length && !disagrees) {
-            int place = places[done];
+        while (done < indices.length && !disagrees) {
+            int index = indices[done];
             long begun = System.nanoTime();
-            RandomSearch search = searches.computeIfAbsent(place, p -> search(presets.get(p), known));
+            RandomSearch search = searches.computeIfAbsent(index, p -> search(presets.get(p), known));
             search.skipTo(runs[done]);
             disagrees = search.next(seed, most[done]) != null;
-            nanos.merge(place, System.nanoTime() - begun, Long::sum);
+            nanos.merge(index, System.nanoTime() - begun, Long::sum);
             done++;
         }
         Map<Integer, Coverage> reached = new TreeMap<>();
-        searches.forEach((place, search) -> reached.put(place, search.coverage()));
+        searches.forEach((index, search) -> reached.put(index, search.coverage()));
         return new Result(done, disagrees, reached, nanos);
     }
 }

@@ -196,7 +196,7 @@ final class Canonicalizer {
         out.put(beyond.data(slot), 4);
         out.put(beyond.kept(slot) ? 1 : 0, 1);
         for (int granule = 0; beyond.kept(slot) && granule < bounds.granules(); granule++) {
-            out.put(beyond.record(slot, granule), 4);
+            out.put(beyond.savedTag(slot, granule), 4);
         }
     }
 

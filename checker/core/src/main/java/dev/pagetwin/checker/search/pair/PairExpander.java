@@ -227,7 +227,7 @@ final class PairExpander extends MachineExpander {
     private HiddenState hiddenState(Snapshot state) {
         HiddenState hiddenState = judge.hiddenState();
         int design = state.packedWords() - boot.packedWords();
-        if (design != recordWords * hiddenState.records()) {
+        if (design != recordWords * hiddenState.savedTagsCount()) {
             throw new IllegalStateException(
                     "the design keeps more than one set of saved tags per swap slot: switch symmetry off");
         }

@@ -51,7 +51,7 @@ class MachineCodecTest {
 
     @ParameterizedTest
     @MethodSource("presets")
-    void whatWasEncodedIsDecoded(Preset preset) {
+    void encodingRoundTrips(Preset preset) {
         MachineCodec codec = new MachineCodec(preset.bounds());
         for (Machine machine : walked(preset, 3, 300)) {
             long[] words = encode(codec, machine);
@@ -103,7 +103,7 @@ class MachineCodecTest {
     record Nested(IdMap<MmId, IdMap<Va, WithText>> map) {}
 
     @Test
-    void whatItDoesNotKnowItRefusesByName() {
+    void namesAComponentThatItCannotEncode() {
         rejects(WithText.class, "WithText.text cannot be encoded: java.lang.String");
         rejects(WithList.class, "WithList.mms cannot be encoded: java.util.List<");
         rejects(WithUnboundedNumber.class, "WithUnboundedNumber.weight cannot be encoded: a number without a bound");

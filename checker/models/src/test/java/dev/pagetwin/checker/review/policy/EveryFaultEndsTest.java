@@ -320,7 +320,7 @@ class EveryFaultEndsTest {
     }
 
     @Test
-    void whatIsReplayedForEverEndsWhereNothingStays() {
+    void anUnboundedRetryEndsIfNoPageIsPinned() {
         for (Fate fate : List.of(Fate.EMPTY, Fate.MOVES, Fate.BUSY_ONCE, Fate.BUSY_TWICE)) {
             assertThat(new Case(1, 0, List.of(fate), false, true).replayed().fault(1))
                     .isEqualTo(End.MAPPED);

@@ -206,7 +206,7 @@ class CountsTest {
     }
 
     @Test
-    void whatAPresetLeavesInIsTakenAndPreconditionsAreMet() throws IOException {
+    void reachesEnabledOperationsAndPreconditions() throws IOException {
         ExplorationResult fork = explored("tiny-fork", Designs.reference(), true, Options.defaults());
         assertThat(fork.taken()).containsKeys("fork", "fork.copy-pte").doesNotContainKey("swapoff");
         assertThat(fork.taken().get("fork.copy-pte")).isPositive();

@@ -174,7 +174,7 @@ class SymmetryTest {
             if (hiddenState != null) {
                 text.append(hiddenState.data(slot)).append(hiddenState.kept(slot) ? 'r' : '-');
                 for (int granule = 0; hiddenState.kept(slot) && granule < b.granules(); granule++) {
-                    text.append(hiddenState.record(slot, granule));
+                    text.append(hiddenState.savedTag(slot, granule));
                 }
             }
             slots.add(text.toString());

@@ -5,7 +5,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.LongObjectHashMap;
 /** Saved tags as on arm64: a map with one buffer per page. */
 public final class MapTagStore implements SavedTagStore {
     private final int tagBytes;
-    private final LongObjectHashMap<byte[]> records = new LongObjectHashMap<>();
+    private final LongObjectHashMap<byte[]> saved = new LongObjectHashMap<>();
 
     /** @param tagBytes the size of a page's packed tags */
     public MapTagStore(int tagBytes) {
@@ -14,38 +14,38 @@ public final class MapTagStore implements SavedTagStore {
 
     @Override
     public boolean put(long key, byte[] packed) {
-        records.put(key, packed.clone());
+        saved.put(key, packed.clone());
         return true;
     }
 
     @Override
     public boolean get(long key, byte[] packedOut) {
-        byte[] record = records.get(key);
-        if (record == null) {
+        byte[] tags = saved.get(key);
+        if (tags == null) {
             return false;
         }
-        System.arraycopy(record, 0, packedOut, 0, tagBytes);
+        System.arraycopy(tags, 0, packedOut, 0, tagBytes);
         return true;
     }
 
     @Override
     public void remove(long key) {
-        records.removeKey(key);
+        saved.removeKey(key);
     }
 
     @Override
     public void clear() {
-        records.clear();
+        saved.clear();
     }
 
     @Override
     public int size() {
-        return records.size();
+        return saved.size();
     }
 
     @Override
     public long bytes() {
-        return ArrayBytes.arraysOf(records) + size() * ArrayBytes.array(tagBytes, 1);
+        return ArrayBytes.arraysOf(saved) + size() * ArrayBytes.array(tagBytes, 1);
     }
 
     @Override

@@ -33,8 +33,8 @@ public class RecordFile implements Closeable {
     }
 
     /** Writes the record at index {@code place}. */
-    public void write(long place, byte[] record) throws IOException {
-        buffer.clear().put(record, 0, tagBytes).flip();
+    public void write(long place, byte[] tags) throws IOException {
+        buffer.clear().put(tags, 0, tagBytes).flip();
         long at = place * tagBytes;
         while (buffer.hasRemaining()) {
             at += channel().write(buffer, at);

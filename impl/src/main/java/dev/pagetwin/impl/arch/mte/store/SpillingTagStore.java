@@ -113,11 +113,11 @@ public final class SpillingTagStore implements SavedTagStore, Closeable {
     }
 
     /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or -1 on error. */
-    private long write(byte[] record) {
+    private long write(byte[] tags) {
         boolean hole = holes.notEmpty();
         long place = hole ? holes.getLast() : places;
         try {
-            file.write(place, record);
+            file.write(place, tags);
         } catch (IOException e) {
             return -1;
         }

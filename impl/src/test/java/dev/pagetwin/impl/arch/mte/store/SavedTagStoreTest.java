@@ -58,7 +58,7 @@ class SavedTagStoreTest {
     void aStoreIsAMap(String name, IntFunction<SavedTagStore> maker) {
         for (int size : SIZES) {
             Random random = new Random(size);
-            SavedTagStore records = maker.apply(size);
+            SavedTagStore tagStore = maker.apply(size);
             Map<Long, byte[]> expected = new HashMap<>();
             byte[] out = new byte[size];
             for (int step = 0; step < 20_000; step++) {
@@ -66,33 +66,33 @@ class SavedTagStoreTest {
                 switch (random.nextInt(5)) {
                     case 0, 1 -> {
                         byte[] packed = tags(random, size);
-                        assertThat(records.put(key, packed)).isTrue();
+                        assertThat(tagStore.put(key, packed)).isTrue();
                         expected.put(key, packed);
                     }
                     case 2 -> {
-                        records.remove(key);
+                        tagStore.remove(key);
                         expected.remove(key);
                     }
                     case 3 -> {
-                        records.stage(key);
+                        tagStore.stage(key);
                         byte[] want = expected.get(key);
-                        assertThat(records.get(key, out)).isEqualTo(want != null);
+                        assertThat(tagStore.get(key, out)).isEqualTo(want != null);
                         assertThat(want == null || Arrays.equals(want, out)).isTrue();
                     }
-                    default -> records.unstage(other -> other % 2 == key % 2);
+                    default -> tagStore.unstage(other -> other % 2 == key % 2);
                 }
                 if (step % 5000 == 4999) {
                     expected.forEach((k, want) -> {
-                        assertThat(records.read(k, out)).isTrue();
+                        assertThat(tagStore.read(k, out)).isTrue();
                         assertThat(out).isEqualTo(want);
                     });
-                    assertThat(records.size()).isEqualTo(expected.size());
+                    assertThat(tagStore.size()).isEqualTo(expected.size());
                 }
             }
-            records.clear();
-            assertThat(records.size()).isZero();
-            assertThat(records.payloadBytes()).isZero();
-            assertThat(records.read(0, out)).isFalse();
+            tagStore.clear();
+            assertThat(tagStore.size()).isZero();
+            assertThat(tagStore.payloadBytes()).isZero();
+            assertThat(tagStore.read(0, out)).isFalse();
         }
     }
 
@@ -100,31 +100,31 @@ class SavedTagStoreTest {
     @MethodSource("stores")
     void aRestoreAllocatesNothing(String name, IntFunction<SavedTagStore> maker) {
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
-        SavedTagStore records = maker.apply(128);
+        SavedTagStore tagStore = maker.apply(128);
         Random random = new Random(1);
         int pages = 1000;
         for (int page = 0; page < pages; page++) {
-            records.put(page, tags(random, 128));
+            tagStore.put(page, tags(random, 128));
         }
         for (int page = 0; page < pages; page++) {
-            records.stage(page);
+            tagStore.stage(page);
         }
         byte[] out = new byte[128];
-        int warm = restores(records, pages, out);
+        int warm = restores(tagStore, pages, out);
         long before = threads.getCurrentThreadAllocatedBytes();
         long nothing = threads.getCurrentThreadAllocatedBytes() - before;
         before = threads.getCurrentThreadAllocatedBytes();
-        int found = restores(records, pages, out);
+        int found = restores(tagStore, pages, out);
         long allocated = threads.getCurrentThreadAllocatedBytes() - before - nothing;
         assertThat(found).isEqualTo(warm).isEqualTo(20 * pages);
         assertThat(allocated).isZero();
     }
 
-    private static int restores(SavedTagStore records, int pages, byte[] out) {
+    private static int restores(SavedTagStore tagStore, int pages, byte[] out) {
         int found = 0;
         for (int round = 0; round < 20; round++) {
             for (int page = 0; page < pages; page++) {
-                found += records.get(page, out) ? 1 : 0;
+                found += tagStore.get(page, out) ? 1 : 0;
             }
         }
         return found;
@@ -138,17 +138,17 @@ class SavedTagStoreTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("stores")
     void bytesAreThoseOfAllArraysHeld(String name, IntFunction<SavedTagStore> maker) {
-        SavedTagStore records = maker.apply(128);
+        SavedTagStore tagStore = maker.apply(128);
         Random random = new Random(2);
         for (int page = 0; page < 20_000; page++) {
-            records.put(page, tags(random, 128));
+            tagStore.put(page, tags(random, 128));
         }
         for (int page = 0; page < 20_000; page += 3) {
-            records.remove(page);
+            tagStore.remove(page);
         }
-        long reachable = arrays(records, Collections.newSetFromMap(new IdentityHashMap<>()));
-        assertThat(records.bytes()).isBetween(reachable - OWN, reachable);
-        assertThat(records.bytes()).isGreaterThan(records.payloadBytes());
+        long reachable = arrays(tagStore, Collections.newSetFromMap(new IdentityHashMap<>()));
+        assertThat(tagStore.bytes()).isBetween(reachable - OWN, reachable);
+        assertThat(tagStore.bytes()).isGreaterThan(tagStore.payloadBytes());
     }
 
     /** The arrays that can be reached through objects of this house and of the collections. */

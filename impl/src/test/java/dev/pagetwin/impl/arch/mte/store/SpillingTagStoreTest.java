@@ -20,19 +20,19 @@ class SpillingTagStoreTest {
         }
 
         @Override
-        public void write(long place, byte[] record) throws IOException {
+        public void write(long place, byte[] tags) throws IOException {
             if (full) {
                 throw new IOException("no space left on device");
             }
-            super.write(place, record);
+            super.write(place, tags);
         }
     }
 
     private final FullFile file = new FullFile();
     private final byte[] out = new byte[SIZE];
 
-    private SpillingTagStore limited(int records) {
-        return new SpillingTagStore(new SlabTagStore(SIZE), SIZE, (long) records * SIZE, file);
+    private SpillingTagStore limited(int tagStore) {
+        return new SpillingTagStore(new SlabTagStore(SIZE), SIZE, (long) tagStore * SIZE, file);
     }
 
     private static byte[] tags(int number) {
@@ -41,16 +41,16 @@ class SpillingTagStoreTest {
         return packed;
     }
 
-    private static void save(SpillingTagStore records, int... keys) {
+    private static void save(SpillingTagStore tagStore, int... keys) {
         for (int key : keys) {
-            assertThat(records.put(key, tags(key))).isTrue();
+            assertThat(tagStore.put(key, tags(key))).isTrue();
         }
     }
 
-    private List<Integer> inMemory(SpillingTagStore records) {
+    private List<Integer> inMemory(SpillingTagStore tagStore) {
         List<Integer> keys = new ArrayList<>();
         for (int key = 0; key < 100; key++) {
-            if (records.get(key, out)) {
+            if (tagStore.get(key, out)) {
                 assertThat(out).isEqualTo(tags(key));
                 keys.add(key);
             }
@@ -60,116 +60,116 @@ class SpillingTagStoreTest {
 
     @Test
     void theOldestGoToTheFile() {
-        SpillingTagStore records = limited(3);
-        save(records, 5, 9, 1, 7, 3);
-        assertThat(inMemory(records)).containsExactly(1, 3, 7);
-        save(records, 1, 8);
-        assertThat(inMemory(records)).as("1 was saved again, 7 is the oldest").containsExactly(1, 3, 8);
+        SpillingTagStore tagStore = limited(3);
+        save(tagStore, 5, 9, 1, 7, 3);
+        assertThat(inMemory(tagStore)).containsExactly(1, 3, 7);
+        save(tagStore, 1, 8);
+        assertThat(inMemory(tagStore)).as("1 was saved again, 7 is the oldest").containsExactly(1, 3, 8);
     }
 
     @Test
     void orderHoldsOverManyRemovals() {
-        SpillingTagStore records = limited(20);
+        SpillingTagStore tagStore = limited(20);
         for (int round = 0; round < 1000; round++) {
-            save(records, round % 90);
-            records.remove((round + 45) % 90);
+            save(tagStore, round % 90);
+            tagStore.remove((round + 45) % 90);
         }
         List<Integer> newest = new ArrayList<>();
         for (int round = 999; newest.size() < 20; round--) {
             newest.add(round % 90);
         }
-        assertThat(inMemory(records)).containsExactlyInAnyOrderElementsOf(newest);
+        assertThat(inMemory(tagStore)).containsExactlyInAnyOrderElementsOf(newest);
     }
 
     @Test
     void aRestoreNeverReadsTheFileAndFindsWhatWasStaged() {
-        SpillingTagStore records = limited(0);
-        save(records, 1, 2);
-        assertThat(records.get(1, out)).isFalse();
-        assertThat(records.fileReads()).isZero();
-        assertThat(records.misses()).isEqualTo(1);
-        records.stage(1);
-        assertThat(records.fileReads()).isEqualTo(1);
-        assertThat(inMemory(records)).containsExactly(1);
-        assertThat(records.fileReads()).isEqualTo(1);
-        assertThat(records.unstage(key -> key == 1)).isEqualTo(1);
-        assertThat(inMemory(records)).containsExactly(1);
-        assertThat(records.unstage(key -> false)).isZero();
-        assertThat(inMemory(records)).isEmpty();
-        assertThat(records.read(1, out)).isTrue();
+        SpillingTagStore tagStore = limited(0);
+        save(tagStore, 1, 2);
+        assertThat(tagStore.get(1, out)).isFalse();
+        assertThat(tagStore.fileReads()).isZero();
+        assertThat(tagStore.misses()).isEqualTo(1);
+        tagStore.stage(1);
+        assertThat(tagStore.fileReads()).isEqualTo(1);
+        assertThat(inMemory(tagStore)).containsExactly(1);
+        assertThat(tagStore.fileReads()).isEqualTo(1);
+        assertThat(tagStore.unstage(key -> key == 1)).isEqualTo(1);
+        assertThat(inMemory(tagStore)).containsExactly(1);
+        assertThat(tagStore.unstage(key -> false)).isZero();
+        assertThat(inMemory(tagStore)).isEmpty();
+        assertThat(tagStore.read(1, out)).isTrue();
         assertThat(out).isEqualTo(tags(1));
     }
 
     @Test
-    void whatIsStagedDoesNotPushOthersOut() {
-        SpillingTagStore records = limited(2);
-        save(records, 1, 2, 3, 4);
-        records.stage(1);
-        records.stage(2);
-        assertThat(inMemory(records)).containsExactly(1, 2, 3, 4);
-        save(records, 5);
-        assertThat(inMemory(records)).containsExactly(1, 2, 4, 5);
+    void stagingEvictsNothing() {
+        SpillingTagStore tagStore = limited(2);
+        save(tagStore, 1, 2, 3, 4);
+        tagStore.stage(1);
+        tagStore.stage(2);
+        assertThat(inMemory(tagStore)).containsExactly(1, 2, 3, 4);
+        save(tagStore, 5);
+        assertThat(inMemory(tagStore)).containsExactly(1, 2, 4, 5);
     }
 
     @Test
-    void whatIsStagedWhileItIsInMemoryStaysThereWhenOthersAreSaved() {
-        SpillingTagStore records = limited(1);
-        save(records, 1);
-        records.stage(1);
-        save(records, 2, 3);
-        assertThat(inMemory(records)).containsExactly(1, 3);
-        assertThat(records.inFile()).isEqualTo(2);
-        assertThat(records.unstage(key -> false)).isZero();
-        assertThat(inMemory(records)).containsExactly(3);
-        assertThat(records.payloadBytes()).isEqualTo(SIZE);
+    void stagedTagsStayInMemoryWhenOthersAreSaved() {
+        SpillingTagStore tagStore = limited(1);
+        save(tagStore, 1);
+        tagStore.stage(1);
+        save(tagStore, 2, 3);
+        assertThat(inMemory(tagStore)).containsExactly(1, 3);
+        assertThat(tagStore.inFile()).isEqualTo(2);
+        assertThat(tagStore.unstage(key -> false)).isZero();
+        assertThat(inMemory(tagStore)).containsExactly(3);
+        assertThat(tagStore.payloadBytes()).isEqualTo(SIZE);
     }
 
     @Test
     void savedAgainAStagedRecordIsTheNewOne() {
         for (int limit = 0; limit < 2; limit++) {
-            SpillingTagStore records = limited(limit);
-            save(records, 1, 2);
-            records.stage(1);
-            assertThat(records.put(1, tags(77))).isTrue();
-            assertThat(records.read(1, out)).isTrue();
+            SpillingTagStore tagStore = limited(limit);
+            save(tagStore, 1, 2);
+            tagStore.stage(1);
+            assertThat(tagStore.put(1, tags(77))).isTrue();
+            assertThat(tagStore.read(1, out)).isTrue();
             assertThat(out).isEqualTo(tags(77));
-            assertThat(records.staged()).isZero();
+            assertThat(tagStore.staged()).isZero();
         }
     }
 
     @Test
     void aFileThatCannotBeWrittenFailsTheSaveAndLosesNothing() {
         for (int limit = 0; limit < 3; limit++) {
-            SpillingTagStore records = limited(limit);
+            SpillingTagStore tagStore = limited(limit);
             file.full = false;
-            save(records, 1, 2, 3);
+            save(tagStore, 1, 2, 3);
             file.full = true;
-            assertThat(records.put(4, tags(4))).isFalse();
-            assertThat(records.put(1, tags(9))).as("over an old one").isFalse();
-            assertThat(records.size()).isEqualTo(3);
+            assertThat(tagStore.put(4, tags(4))).isFalse();
+            assertThat(tagStore.put(1, tags(9))).as("over an old one").isFalse();
+            assertThat(tagStore.size()).isEqualTo(3);
             for (int key = 1; key <= 3; key++) {
-                assertThat(records.read(key, out)).isTrue();
+                assertThat(tagStore.read(key, out)).isTrue();
                 assertThat(out).isEqualTo(tags(key));
             }
-            assertThat(records.read(4, out)).isFalse();
+            assertThat(tagStore.read(4, out)).isFalse();
             file.full = false;
-            save(records, 4);
-            assertThat(records.read(4, out)).isTrue();
+            save(tagStore, 4);
+            assertThat(tagStore.read(4, out)).isTrue();
         }
     }
 
     @Test
     void theFileHasNoMoreThanWasLiveAtOnce() throws IOException {
-        SpillingTagStore records = limited(1);
+        SpillingTagStore tagStore = limited(1);
         for (int round = 0; round < 500; round++) {
-            save(records, round % 10, (round + 1) % 10);
-            records.remove((round + 6) % 10);
-            assertThat(records.fileBytes()).isLessThanOrEqualTo(10 * SIZE);
+            save(tagStore, round % 10, (round + 1) % 10);
+            tagStore.remove((round + 6) % 10);
+            assertThat(tagStore.fileBytes()).isLessThanOrEqualTo(10 * SIZE);
         }
-        assertThat(file.length()).isEqualTo(records.fileBytes());
-        assertThat(records.inFile() + 1).isEqualTo(records.size());
-        records.clear();
+        assertThat(file.length()).isEqualTo(tagStore.fileBytes());
+        assertThat(tagStore.inFile() + 1).isEqualTo(tagStore.size());
+        tagStore.clear();
         assertThat(file.length()).isZero();
-        records.close();
+        tagStore.close();
     }
 }
