@@ -53,7 +53,11 @@ public final class Bulk {
 
     /** The number of PTEs processed so far by the fast loops, which skip the arch hooks. */
     public long batchedPtes() {
-        return mapRuns.batchedPtes() + changeRuns.batchedPtes() + zapRuns.batchedPtes() + swapOutRuns.batchedPtes() + swapInRuns.batchedPtes();
+        return mapRuns.batchedPtes()
+                + changeRuns.batchedPtes()
+                + zapRuns.batchedPtes()
+                + swapOutRuns.batchedPtes()
+                + swapInRuns.batchedPtes();
     }
 
     /** Whether the batched fast paths may be used. */

@@ -99,7 +99,8 @@ public final class Calls {
      * @param next the next PTE to move, or {@link Ids#NO_VPN} while unmapping the destination and truncated tail
      * @param back whether a failed call is rolling back
      */
-    public void move(int mm, @VpnNo int at, int pages, @VpnNo int destination, int newSize, @VpnNo int next, boolean back) {
+    public void move(
+            int mm, @VpnNo int at, int pages, @VpnNo int destination, int newSize, @VpnNo int next, boolean back) {
         begin(mm, CallKind.MOVING, at);
         len[mm] = pages;
         to[mm] = destination;

@@ -7,6 +7,6 @@ public interface Id {
 
     /** The name in counterexample files: {@code A}, {@code v0}, {@code p0}, {@code s0}. */
     default String symbol() {
-return toString();
-}
+        return toString();
+    }
 }

@@ -20,6 +20,4 @@ public record MmId(int index) implements Id {
     public String toString() {
         return String.valueOf((char) ('A' + index));
     }
-
-
 }

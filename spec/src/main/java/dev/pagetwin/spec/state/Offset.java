@@ -25,6 +25,4 @@ public record Offset(int index) implements Id {
     public String toString() {
         return "o" + index;
     }
-
-
 }

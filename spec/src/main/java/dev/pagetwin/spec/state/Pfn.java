@@ -25,6 +25,4 @@ public record Pfn(int index) implements Id {
     public String toString() {
         return "p" + index;
     }
-
-
 }

@@ -25,6 +25,4 @@ public record SlotId(int index) implements Id {
     public String toString() {
         return "s" + index;
     }
-
-
 }

@@ -23,6 +23,4 @@ public record SwapDeviceId(int index) implements Id {
     public String toString() {
         return String.valueOf(index);
     }
-
-
 }

@@ -25,6 +25,4 @@ public record Va(int index) implements Id {
     public String toString() {
         return "v" + index;
     }
-
-
 }

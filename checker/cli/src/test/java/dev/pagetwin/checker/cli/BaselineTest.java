@@ -63,14 +63,15 @@ class BaselineTest {
         Path known = temp.resolve("known.txt");
         check("--baseline=" + known);
         assertThat(check("--baseline=" + known).words()).contains("20,000 random steps", "PASS: ", " known)");
-        assertThat(check("--threads=2", "--baseline=" + known).words()).contains("20,000 random steps", "PASS: ", " known)");
-Files.writeString(known, "another failure\n");
+        assertThat(check("--threads=2", "--baseline=" + known).words())
+                .contains("20,000 random steps", "PASS: ", " known)");
+        Files.writeString(known, "another failure\n");
         assertThat(check("--baseline=" + known).code()).isEqualTo(ExitCode.FAIL);
     }
 
     @Test
     void aSearchCutShortByAKnownFailureDoesNotPass() {
-        
+
         assertThat(Ran.of("explore", "--bug", "fork-keeps-write", "--out", temp, "--baseline", temp.resolve("b"))
                         .code())
                 .isEqualTo(ExitCode.INCONCLUSIVE);

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cex;
 
-import java.util.function.Consumer;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
@@ -12,6 +11,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -187,9 +187,9 @@ public record Counterexample(
     /** A copy with another id and title. */
     public Counterexample named(String newId, String newTitle) {
         return with(copy -> {
-copy.id = newId;
-copy.title = newTitle;
-});
+            copy.id = newId;
+            copy.title = newTitle;
+        });
     }
 
     /** All steps, including those after the divergence. */
@@ -207,9 +207,9 @@ copy.title = newTitle;
     /** A copy with this description and root cause. */
     public Counterexample withDescription(List<String> newDescription, String newWhy) {
         return with(copy -> {
-copy.description = newDescription;
-copy.why = newWhy;
-});
+            copy.description = newDescription;
+            copy.why = newWhy;
+        });
     }
 
     /** A copy for this seeded bug, or for the unmodified design if null. */
@@ -238,30 +238,44 @@ copy.why = newWhy;
             throw new IllegalArgumentException("the run did not diverge");
         }
         return with(copy -> {
-copy.minimal = newMinimal;
-copy.steps = steps(run);
-copy.divergence = found;
-copy.end = null;
-});
+            copy.minimal = newMinimal;
+            copy.steps = steps(run);
+            copy.divergence = found;
+            copy.end = null;
+        });
     }
 
-private Counterexample with(Consumer<Copy> change) {
-Copy copy = new Copy();
-change.accept(copy);
-return new Counterexample(copy.id, copy.title, design, copy.bug, preset, bounds, compare, copy.minimal, copy.source, copy.description, copy.steps, copy.divergence, copy.end, copy.why);
-}
+    private Counterexample with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new Counterexample(
+                copy.id,
+                copy.title,
+                design,
+                copy.bug,
+                preset,
+                bounds,
+                compare,
+                copy.minimal,
+                copy.source,
+                copy.description,
+                copy.steps,
+                copy.divergence,
+                copy.end,
+                copy.why);
+    }
 
-/** The components that a copy may change. */
-private final class Copy {
-private String id = Counterexample.this.id;
-private String title = Counterexample.this.title;
-private @Nullable String bug = Counterexample.this.bug;
-private Minimal minimal = Counterexample.this.minimal;
-private String source = Counterexample.this.source;
-private List<String> description = Counterexample.this.description;
-private List<Step> steps = Counterexample.this.steps;
-private Divergence divergence = Counterexample.this.divergence;
-private @Nullable End end = Counterexample.this.end;
-private String why = Counterexample.this.why;
-}
+    /** The components that a copy may change. */
+    private final class Copy {
+        private String id = Counterexample.this.id;
+        private String title = Counterexample.this.title;
+        private @Nullable String bug = Counterexample.this.bug;
+        private Minimal minimal = Counterexample.this.minimal;
+        private String source = Counterexample.this.source;
+        private List<String> description = Counterexample.this.description;
+        private List<Step> steps = Counterexample.this.steps;
+        private Divergence divergence = Counterexample.this.divergence;
+        private @Nullable End end = Counterexample.this.end;
+        private String why = Counterexample.this.why;
+    }
 }

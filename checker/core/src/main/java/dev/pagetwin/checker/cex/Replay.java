@@ -128,7 +128,8 @@ public final class Replay {
             List<Op> rest = new ArrayList<>(ops);
             rest.remove(i);
             End without = End.of(cex, design, rest);
-            if (without != null && without.harm().property().equals(recorded.harm().property())) {
+            if (without != null
+                    && without.harm().property().equals(recorded.harm().property())) {
                 findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
             }
         }

@@ -19,7 +19,7 @@ public final class WorkerPool implements AutoCloseable {
     private final ExecutorService others;
 
     /** A pool of this many workers. */
-public WorkerPool(int workers) {
+    public WorkerPool(int workers) {
         this.workers = workers;
         this.others = Executors.newCachedThreadPool(task -> {
             Thread thread = new Thread(task, "search");

@@ -21,8 +21,6 @@ public record Limit(long steps, long nanos, Stop stop) {
         return new Limit(Long.MAX_VALUE, System.nanoTime() + time.toNanos(), Stop.NEVER);
     }
 
-
-
     /** This limit with the given cancellation signal. */
     public Limit or(Stop earlier) {
         return new Limit(steps, nanos, earlier);

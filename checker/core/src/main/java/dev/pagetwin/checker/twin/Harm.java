@@ -57,7 +57,8 @@ public record Harm(String property, String words) {
      * @param expected the specification's state after the step
      * @param sameResult whether the step's results matched
      */
-    static @Nullable Harm risk(Machine before, Machine expected, Machine after, Accounting accounting, boolean sameResult) {
+    static @Nullable Harm risk(
+            Machine before, Machine expected, Machine after, Accounting accounting, boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
             Checks checks = new Checks();
             if (!invariant.risk().isEmpty()) {

@@ -23,10 +23,10 @@ public final class HiddenState {
         tags[frame * granules + granule] = (byte) tag;
     }
 
-    void setSlot(int slot, boolean isKept, byte[] tags, int deviceData) {
+    void setSlot(int slot, boolean isKept, byte[] slotTags, int deviceData) {
         kept[slot] = isKept;
         data[slot] = deviceData;
-        System.arraycopy(tags, 0, savedTags, slot * granules, granules);
+        System.arraycopy(slotTags, 0, savedTags, slot * granules, granules);
     }
 
     /** The raw tag of a granule, even if the page lacks PG_mte_tagged. */

@@ -122,7 +122,8 @@ public final class ImpactRun {
                     && seen.stream().anyMatch(then -> other.implMachine(then).equals(then))) {
                 return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
-            boolean sameResult = answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
+            boolean sameResult =
+                    answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
             return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implAccounting(now), sameResult);
         } catch (RuntimeException e) {
             // The state is too corrupt to evaluate.

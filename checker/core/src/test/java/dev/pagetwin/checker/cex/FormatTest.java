@@ -123,8 +123,14 @@ class FormatTest {
                 .withBug("f")
                 .withSource("me")
                 .withMinimal(new Minimal(2, 9, Claim.ONE_MINIMAL));
-        assertThat(Counterexamples.parse("f.cex", Counterexamples.print(described))).isEqualTo(described);
-        assertThat(described.id() + described.title() + described.description() + described.why() + described.bug() + described.source())
+        assertThat(Counterexamples.parse("f.cex", Counterexamples.print(described)))
+                .isEqualTo(described);
+        assertThat(described.id()
+                        + described.title()
+                        + described.description()
+                        + described.why()
+                        + described.bug()
+                        + described.source())
                 .isEqualTo("bB[Once.]Because.fme");
     }
 

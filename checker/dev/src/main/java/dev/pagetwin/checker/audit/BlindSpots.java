@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.audit;
 
-import dev.pagetwin.checker.text.Phrases;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
@@ -11,6 +10,7 @@ import dev.pagetwin.checker.search.Assumptions;
 import dev.pagetwin.checker.search.CoveragePoints;
 import dev.pagetwin.checker.search.CoveragePoints.Group;
 import dev.pagetwin.checker.search.pair.CoverageModel;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.ArrayList;
@@ -132,8 +132,6 @@ public record BlindSpots(
                 : String.format(
                         Locale.ROOT, "%.1f%%", 100.0 * (known - blind(group).size()) / known);
     }
-
-
 
     private static String number(long n) {
         return String.format(Locale.ROOT, "%,d", n);

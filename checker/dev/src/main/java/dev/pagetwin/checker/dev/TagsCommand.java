@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
         header = "Benchmark the stores for saved tags.",
         description = "Reports bytes per page, index included, and median save and restore times for each store "
                 + "and tag distribution. The spilling store keeps a quarter of the tags in memory. map is "
-+ "the baseline, with one buffer per page.",
+                + "the baseline, with one buffer per page.",
         footer = {"", "Example:", "  pagetwin-dev tags --pages 20000 --seed 1"})
 final class TagsCommand extends Command {
     @Option(

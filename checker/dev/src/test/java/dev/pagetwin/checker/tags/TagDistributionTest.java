@@ -6,7 +6,6 @@ import dev.pagetwin.impl.page.NibbleTags;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +105,4 @@ class TagDistributionTest {
                 .isGreaterThan(lengths.values().stream().mapToInt(n -> n).sum() / 2);
         assertThat(lengths.keySet()).allMatch(length -> length <= 64);
     }
-
-
 }

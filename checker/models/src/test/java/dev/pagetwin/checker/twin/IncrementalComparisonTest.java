@@ -85,7 +85,8 @@ class IncrementalComparisonTest {
 
     @TestFactory
     Stream<DynamicTest> singlePassCountsMatchTheAccounting() {
-        return Presets.ALL.stream().map(preset -> DynamicTest.dynamicTest(preset.name(), () -> assertSameCounts(preset)));
+        return Presets.ALL.stream()
+                .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> assertSameCounts(preset)));
     }
 
     private static void assertSameCounts(Preset preset) {

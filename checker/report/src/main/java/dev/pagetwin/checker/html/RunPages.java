@@ -146,7 +146,8 @@ public final class RunPages {
                 long n = races.taken(i, j);
                 String why = ImpossibleRaces.why(race);
                 String style = n > 0 ? "hit" : why == null ? "miss" : "never";
-                String status = n > 0 ? Plots.grouped(n) + " times" : why == null ? "not reached" : "impossible: " + why;
+                String status =
+                        n > 0 ? Plots.grouped(n) + " times" : why == null ? "not reached" : "impossible: " + why;
                 row.add(new Plots.Cell(style, n > 0 ? "" : why == null ? "!" : "-", race + ": " + status));
                 if (n == 0 && why == null) {
                     missed.add(List.of(rows.get(i), Ops.KINDS.get(j).name()));

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.report;
 
-import dev.pagetwin.checker.search.PresetRow;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.InFlight;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.RaceCoverage;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.OpKind;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.report;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.search.Coverage;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
@@ -41,8 +41,6 @@ public record CheckReport(
         List<String> untested) {
     /** The maximum number of names in a message. */
     private static final int NAMED = 8;
-
-
 
     /** A shrunk failure and its file name. */
     public record Diverged(String preset, String file, Counterexample counterexample) {}

@@ -27,9 +27,11 @@ final class Schema {
             JsonElement constraint = schema.get(word);
             switch (word) {
                 case "type" -> type(at, constraint, value);
-                case "enum" -> expect(constraint.getAsJsonArray().contains(value), at, value + " is not one of " + constraint);
+                case "enum" ->
+                    expect(constraint.getAsJsonArray().contains(value), at, value + " is not one of " + constraint);
                 case "required" ->
-                    constraint.getAsJsonArray()
+                    constraint
+                            .getAsJsonArray()
                             .forEach(name ->
                                     expect(value.getAsJsonObject().has(name.getAsString()), at, "lacks " + name));
                 case "properties" ->

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.report;
 
-import dev.pagetwin.checker.search.PresetRow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.search.Coverage;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.run;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.AtomicFile;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.checkpoint.RecordFormat;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.longrun.LongRun;
 import dev.pagetwin.checker.search.longrun.LongRunFile;
 import dev.pagetwin.checker.target.BadInput;

@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.run;
 
-import dev.pagetwin.checker.target.Baseline;
-import dev.pagetwin.checker.search.Progress;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.Set;
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.design.Designs;
@@ -21,6 +16,8 @@ import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.report.Replayed;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.Hunt;
+import dev.pagetwin.checker.search.PresetRow;
+import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.search.cluster.Campaign;
 import dev.pagetwin.checker.search.longrun.LongRun;
@@ -29,6 +26,7 @@ import dev.pagetwin.checker.search.pair.PairModelSource;
 import dev.pagetwin.checker.source.SourceDesign;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
@@ -46,6 +44,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Checks a design: replays the committed counterexamples, then runs random tests. */
@@ -59,8 +59,8 @@ public final class RandomCheck {
     private final long begun = System.nanoTime();
     private long extraSteps;
 
-/** The signatures of the known failures that the search met and continued past. */
-private final Set<String> known = new ConcurrentSkipListSet<>();
+    /** The signatures of the known failures that the search met and continued past. */
+    private final Set<String> known = new ConcurrentSkipListSet<>();
 
     /**
      * The options that only in-process targets have.
@@ -104,7 +104,8 @@ private final Set<String> known = new ConcurrentSkipListSet<>();
         Replayed replayed = replay();
         Searched searched = search(chosen);
         RandomSearch.Found found = searched.found();
-Diverged diverged = found == null ? null : shrink(found, searched.coverage().steps());
+        Diverged diverged =
+                found == null ? null : shrink(found, searched.coverage().steps());
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
@@ -158,54 +159,57 @@ Diverged diverged = found == null ? null : shrink(found, searched.coverage().ste
         }
     }
 
+    private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
+        Campaign campaign = new Campaign(remote.cluster(), remote.design(), presets, context.seed());
+        RandomSearch.Found found =
+                campaign.steps(steps, LongSearch.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
+                    throughput.at(what, n);
+                    context.progress().at(what, n, all);
+                });
+        return new Searched(campaign.rows(), campaign.coverage(), found, null);
+    }
 
+    private Searched onThreads(List<Preset> presets, @Nullable Long steps) throws IOException {
+        Path directory = settings.resume();
+        LongRun run = directory == null
+                ? LongRun.begun(
+                        design.name(),
+                        context.seed(),
+                        presets.stream().map(Preset::name).toList())
+                : new LongRuns(directory).open(design.name(), context.seed(), presets);
+        LongSearch.Saver saver = directory == null ? LongSearch.Saver.NONE : new LongRuns(directory)::save;
+        int usual = directory == null ? 1 : Runtime.getRuntime().availableProcessors();
+        Integer threads = context.threads();
+        LongSearch search = new LongSearch(presets, design, run, threads == null ? usual : threads, context.stop());
+        search.overrunUntil(
+                () -> CheckReport.neverReached(run.rows(), run.coverage()).isEmpty());
+        if (!context.baseline().equals(Baseline.NONE)) {
+            search.stopOnlyAt(this::isNew);
+        }
+        Progress progress = (what, n, all) -> {
+            throughput.at("all presets", run.coverage().steps());
+            context.progress().at(what, n, all);
+        };
+        RandomSearch.Found found =
+                steps == null ? search.time(left(), progress, saver) : search.steps(steps, progress, saver);
+        extraSteps = search.extraSteps();
+        known.forEach(signature -> tests.add(TestResult.of("random test", Verdict.FAIL, signature)
+                .withSignature(signature)
+                .asKnown()));
+        return new Searched(run.rows(), run.coverage(), found, directory == null ? null : run);
+    }
 
-private Searched onCluster(Remote remote, List<Preset> presets, long steps) throws IOException {
-Campaign campaign = new Campaign(remote.cluster(), remote.design(), presets, context.seed());
-RandomSearch.Found found = campaign.steps(steps, LongSearch.STEPS_PER_TURN, RandomSearch::violatesProperty, (what, n, all) -> {
-throughput.at(what, n);
-context.progress().at(what, n, all);
-});
-return new Searched(campaign.rows(), campaign.coverage(), found, null);
-}
-
-private Searched onThreads(List<Preset> presets, @Nullable Long steps) throws IOException {
-Path directory = settings.resume();
-LongRun run = directory == null
-? LongRun.begun(design.name(), context.seed(), presets.stream().map(Preset::name).toList())
-: new LongRuns(directory).open(design.name(), context.seed(), presets);
-LongSearch.Saver saver = directory == null ? LongSearch.Saver.NONE : new LongRuns(directory)::save;
-int usual = directory == null ? 1 : Runtime.getRuntime().availableProcessors();
-Integer threads = context.threads();
-LongSearch search = new LongSearch(presets, design, run, threads == null ? usual : threads, context.stop());
-search.overrunUntil(() -> CheckReport.neverReached(run.rows(), run.coverage()).isEmpty());
-if (!context.baseline().equals(Baseline.NONE)) {
-search.stopOnlyAt(this::isNew);
-}
-Progress progress = (what, n, all) -> {
-throughput.at("all presets", run.coverage().steps());
-context.progress().at(what, n, all);
-};
-RandomSearch.Found found = steps == null ? search.time(left(), progress, saver) : search.steps(steps, progress, saver);
-extraSteps = search.extraSteps();
-known.forEach(signature -> tests.add(TestResult.of("random test", Verdict.FAIL, signature).withSignature(signature).asKnown()));
-return new Searched(run.rows(), run.coverage(), found, directory == null ? null : run);
-}
-
-private boolean isNew(RandomSearch.Found found) {
-String signature = Failures.signature(found.divergence());
-if (context.baseline().accepts(signature)) {
-known.add(signature);
-return false;
-}
-return true;
-}
-
-
+    private boolean isNew(RandomSearch.Found found) {
+        String signature = Failures.signature(found.divergence());
+        if (context.baseline().accepts(signature)) {
+            known.add(signature);
+            return false;
+        }
+        return true;
+    }
 
     private Diverged shrink(RandomSearch.Found found, long steps) {
-        Counterexample cex =
-                new Hunt(context.seed(), context.stop()).design(design, found.preset(), found, steps);
+        Counterexample cex = new Hunt(context.seed(), context.stop()).design(design, found.preset(), found, steps);
         String signature = Failures.signature(found.divergence());
         tests.add(
                 0,

@@ -170,7 +170,8 @@ public final class SparkEngine implements ClusterProvider {
 
     /** The first line of the exception's message. */
     static String line(Throwable e) {
-        String message = String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");
+        String message =
+                String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");
         return message.isEmpty() || message.equals("null")
                 ? e.getClass().getSimpleName().toLowerCase(Locale.ROOT)
                 : message;

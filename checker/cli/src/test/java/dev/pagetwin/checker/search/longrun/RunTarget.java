@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.search.longrun;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.fuzz.OneLine;
 import dev.pagetwin.checker.fuzz.Target;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.BlockChange;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.search.cluster;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.Generator;
 import dev.pagetwin.checker.search.Limit;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.twin.Design;
@@ -30,10 +30,6 @@ public final class Campaign {
     private final long[] begun;
     private final long[] nanos;
 
-
-
-
-
     private record Run(int index, long number, int most) {}
 
     /** @param presets the presets, already adapted to the design */
@@ -56,8 +52,8 @@ public final class Campaign {
      * @param turn the number of steps before switching presets
      * @param telling selects failures to report in preference to the first, if one follows soon after it
      */
-    public RandomSearch.@Nullable Found steps(long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress)
-            throws IOException {
+    public RandomSearch.@Nullable Found steps(
+            long all, long turn, Predicate<RandomSearch.Found> telling, Progress progress) throws IOException {
         List<Run> plan = plan(all, turn);
         int wave = Math.max(1, cluster.shards()) * RUNS_PER_SHARD;
         for (int from = 0; from < plan.size(); from += wave) {

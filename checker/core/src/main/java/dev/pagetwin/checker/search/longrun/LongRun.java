@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.search.longrun;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Coverage;
+import dev.pagetwin.checker.search.PresetRow;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,8 +20,6 @@ public final class LongRun {
     private final List<Session> sessions;
     private final List<Point> points;
 
-
-
     /** One invocation of the tool: steps, nanoseconds, and heap use in bytes at its start and end. */
     public record Session(long steps, long nanos, long heapAtStart, long heapAtEnd) {}
 
@@ -35,7 +33,13 @@ public final class LongRun {
      */
     public record Point(long nanos, long steps, long reached, long heap) {}
 
-    LongRun(String design, long seed, List<PresetRow> rows, Coverage coverage, List<Session> sessions, List<Point> points) {
+    LongRun(
+            String design,
+            long seed,
+            List<PresetRow> rows,
+            Coverage coverage,
+            List<Session> sessions,
+            List<Point> points) {
         this.design = design;
         this.seed = seed;
         this.rows = new ArrayList<>(rows);
@@ -46,7 +50,8 @@ public final class LongRun {
 
     /** The initial state for these presets. */
     public static LongRun begun(String design, long seed, List<String> presets) {
-        List<PresetRow> rows = presets.stream().map(name -> new PresetRow(name, 0, 0, 0)).toList();
+        List<PresetRow> rows =
+                presets.stream().map(name -> new PresetRow(name, 0, 0, 0)).toList();
         return new LongRun(design, seed, rows, new Coverage(), List.of(), List.of());
     }
 

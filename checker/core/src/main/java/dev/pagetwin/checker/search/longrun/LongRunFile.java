@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.search.longrun;
 
-import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.InFlight;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.OpKind;

@@ -128,7 +128,8 @@ public final class LongSearch {
     }
 
     private String progressText() {
-        return String.format(Locale.ROOT, "%,d steps%s", run.coverage().steps(), extraSteps > 0 ? ", completing coverage" : "");
+        return String.format(
+                Locale.ROOT, "%,d steps%s", run.coverage().steps(), extraSteps > 0 ? ", completing coverage" : "");
     }
 
     private long elapsed() {
@@ -194,7 +195,8 @@ public final class LongSearch {
         if (turn.late) {
             return Limit.ofSteps(STEPS_PER_LATE_TURN);
         }
-        return Limit.ofTime(Duration.ofNanos(Math.min(NANOS_PER_TURN, nanos / turns.size()) * turn.share / IDLE_ONE_IN));
+        return Limit.ofTime(
+                Duration.ofNanos(Math.min(NANOS_PER_TURN, nanos / turns.size()) * turn.share / IDLE_ONE_IN));
     }
 
     /** Claims the idle preset that is furthest behind; null if there is none or the search is over. */
@@ -206,7 +208,8 @@ public final class LongSearch {
         boolean overrun = late && !covered.getAsBoolean();
         Turn next = turns.stream()
                 .filter(turn -> !turn.running && turn.left > 0)
-                .filter(turn -> !late || !turn.hasRun || (overrun && run.row(turn.index).steps() < COVERAGE_STEPS))
+                .filter(turn ->
+                        !late || !turn.hasRun || (overrun && run.row(turn.index).steps() < COVERAGE_STEPS))
                 .min(Comparator.comparingLong(turn -> served(turn, late)))
                 .orElse(null);
         if (next != null) {
@@ -225,7 +228,8 @@ public final class LongSearch {
         return late ? row.steps() : row.nanos() / turn.share;
     }
 
-    private synchronized void finish(Turn turn, RandomSearch.@Nullable Found failure, long took, Runnable progress, Saver saver)
+    private synchronized void finish(
+            Turn turn, RandomSearch.@Nullable Found failure, long took, Runnable progress, Saver saver)
             throws IOException {
         Coverage seen = turn.search.drained();
         turn.left -= seen.steps();

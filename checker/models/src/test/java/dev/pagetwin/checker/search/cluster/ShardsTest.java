@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.search.cluster;
 
-import dev.pagetwin.checker.search.PresetRow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
@@ -13,6 +12,7 @@ import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.DesignName;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
+import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.RandomSearch;
 import dev.pagetwin.checker.search.pair.PairModelSource;
