@@ -319,9 +319,17 @@ static long apply_setup(const struct call *setup)
 	                         "/sys/kernel/mm/lru_gen/enabled", setup->mglru ? "y" : "n");
 }
 
+/* The write waits for a kworker, and init preempts that one before it is idle again. Without the
+ * pause, the next work item would start another kworker, which looks like a leak. */
+static void flush(const char *path)
+{
+	echo(path, "1");
+	sleep(0, 100 * MICROSECOND);
+}
+
 static int swap_cached(void)
 {
-	echo(VM "stat_refresh", "1");
+	flush(VM "stat_refresh");
 	return read_number("/proc/meminfo", "SwapCached:") > 0;
 }
 
@@ -348,9 +356,9 @@ static void settle(void)
 	sys(swapoff, path);
 	/* kfree_rcu() batches for five seconds. */
 	sleep(0, 6L * SECOND);
-	echo("/sys/kernel/slab/vm_area_struct/shrink", "1");
-	echo("/sys/kernel/slab/maple_node/shrink", "1");
-	echo(VM "stat_refresh", "1");
+	flush("/sys/kernel/slab/vm_area_struct/shrink");
+	flush("/sys/kernel/slab/maple_node/shrink");
+	flush(VM "stat_refresh");
 }
 
 static void mount(const char *device, const char *directory, const char *type)
@@ -418,6 +426,21 @@ static void apply_user_settings(struct thread *self)
 	}
 }
 
+/* Makes one-time allocations, each of which would make a leak check run its programs again. */
+static void warm_up(void)
+{
+	enum {
+		RINGS = 8
+	};
+
+	/* The end of a ring blocks a kworker for a grace period, so each starts another one. */
+	for (int i = 0; i < RINGS; i++)
+		sys(close, sys(io_uring_setup, 1, &(struct resources){}.layout));
+	/* debugfs allocates at the first open of a file. */
+	for (int knob = 0; knob < ARRAY_SIZE(knobs); knob++)
+		read_number(knobs[knob].path, "");
+}
+
 /* The README lists what these settings hide. */
 static void prepare_system(void)
 {
@@ -464,8 +487,7 @@ static void prepare_system(void)
 	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
 	mount("/dev/loop3", "/disk", "ext2");
 	create_source();
-	/* The end of the first ring starts kernel threads, which would look like a leak. */
-	sys(close, sys(io_uring_setup, 1, &(struct resources){}.layout));
+	warm_up();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -179,9 +180,11 @@ public final class Runner implements AutoCloseable {
             vm().restore();
         } else {
             reset(program.setup());
-            Outcome crashed = firstCrash(earlier);
-            if (crashed != null) {
-                return crashed;
+            for (Program before : earlier) {
+                Outcome outcome = next(before, false);
+                if (outcome.crashed()) {
+                    return outcome;
+                }
             }
             if (!earlier.isEmpty()) {
                 vm().save();
@@ -189,16 +192,6 @@ public final class Runner implements AutoCloseable {
             }
         }
         return next(program, profile);
-    }
-
-    private @Nullable Outcome firstCrash(List<Program> programs) {
-        for (Program program : programs) {
-            Outcome outcome = next(program, false);
-            if (outcome.crashed()) {
-                return outcome;
-            }
-        }
-        return null;
     }
 
     /** Runs a program from the initial state, with every oracle. */
@@ -232,11 +225,29 @@ public final class Runner implements AutoCloseable {
         return growth(programs, BATCH_RUNS, Gauge::holdsCaches);
     }
 
-    /** The same for programs that have yet to run. A {@code part} of a batch that has leaked is repeated less. */
-    public Reading growthOf(List<Program> programs, boolean part) {
-        int runs = part ? FEW_LEAK_RUNS : BATCH_RUNS;
+    /** The same for programs that have yet to run. */
+    public Reading growthOf(List<Program> programs) {
         Reading crashed = start(programs);
-        return crashed == null ? growth(programs, runs, Gauge::holdsCaches) : crashed;
+        return crashed == null ? growthNow(programs) : crashed;
+    }
+
+    /** Runs programs from the initial state, and returns those after which one of these gauges rose or the kernel crashed. */
+    public List<Program> suspects(List<Program> programs, Set<String> gauges) {
+        List<Program> suspects = new ArrayList<>();
+        Usage before = reference(undoing(programs.get(0).setup()));
+        reset(programs.get(0).setup());
+        for (Program program : programs) {
+            Reading reading = next(program, false).crashed() ? null : settled(program.setup());
+            if (reading == null || reading.crash() != null) {
+                suspects.add(program);
+                break;
+            }
+            if (!Collections.disjoint(reading.usage().growthSince(before).keySet(), gauges)) {
+                suspects.add(program);
+            }
+            before = reading.usage();
+        }
+        return suspects;
     }
 
     /** Repeats the programs for as long as a {@code doubted} gauge has grown in every run, and keeps the least growth. */
@@ -252,11 +263,15 @@ public final class Runner implements AutoCloseable {
         Usage growth = reading.usage().since(reference(plain));
         Map<String, Long> least = growth.gauges();
         for (int run = 2; run <= runs && least.keySet().stream().anyMatch(doubted); run++) {
-            if (run == 2 && !stateKept) {
-                again(programs);
+            if (run == 2) {
+                if (!stateKept) {
+                    again(programs);
+                }
+                // The first reading allocates too, such as the inodes of its files.
+                reading = settled(last);
             }
             Usage before = reading.usage();
-            Reading crashed = repeat(programs, run - 1);
+            Reading crashed = reading.crash() == null ? repeat(programs, run - 1) : reading;
             reading = crashed == null ? settled(last) : crashed;
             if (reading.crash() != null) {
                 return reading;

@@ -11,9 +11,9 @@ import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Vm;
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -133,55 +133,55 @@ public final class Session implements Programs.Tester {
             triage(programs.subList(0, i), outcomes.get(i));
         }
         if (!sound.isEmpty() && !monitor.requested()) {
-            growth = growth == null ? runner.growthOf(sound, false) : growth;
+            growth = growth == null ? runner.growthOf(sound) : growth;
             statistics.add(growth.usage());
             locate(sound, growth);
         }
         statistics.add("cost of leak checks", runner.cost() - statistics.get(Statistics.TRIAGE) - start);
     }
 
-    /** Finds the programs that have raised a gauge or caused a late crash. Returns whether there was any. */
-    private boolean locate(List<Program> programs, Runner.Reading growth) {
-        Map<String, Long> gauges = growth.usage().gauges();
-        if (gauges.isEmpty() && growth.crash() == null || monitor.requested()) {
-            return false;
-        }
+    /** Finds the programs that have raised a gauge or caused a late crash. */
+    private void locate(List<Program> programs, Runner.Reading growth) {
+        Map<String, Long> unexplained = new HashMap<>(growth.usage().gauges());
         Failure crash = growth.crash();
         List<Program> ran = growth.ran();
+        if (unexplained.isEmpty() && crash == null || monitor.requested()) {
+            return;
+        }
         if (crash != null && !ran.isEmpty()) {
             // These programs had passed, but races go differently in another state.
             Finding finding = new Finding(ran.subList(0, ran.size() - 1), ran.get(ran.size() - 1), crash);
             triage(finding.program(), () -> bugs.add(finding));
-            return true;
+            return;
         }
-        int last = programs.size() - 1;
-        if (last > 0) {
-            List<Program> first = suspects(programs, gauges);
-            List<Program> second = new ArrayList<>(programs);
-            first.forEach(second::remove);
-            Runner.Reading part = runner.growthOf(first, true);
-            boolean explained = growth.crash() == null ? part.usage().gauges().equals(gauges) : part.crash() != null;
-            boolean inFirst = locate(first, part);
-            if (explained || locate(second, runner.growthOf(second, true)) || inFirst) {
-                return true;
+        List<Program> rest = new ArrayList<>(programs);
+        for (Program suspect :
+                programs.size() == 1 ? List.<Program>of() : runner.suspects(programs, unexplained.keySet())) {
+            List<Failure> failures = monitor.requested() ? List.of() : check(List.of(suspect));
+            failures.forEach(leak -> unexplained.computeIfPresent(leak.subject(), (any, sum) -> sum - leak.amount()));
+            if (!failures.isEmpty()) {
+                rest.remove(suspect);
             }
         }
-        // One program, or some that fail only together.
-        Outcome outcome = runner.check(programs.subList(0, last), programs.get(last), Runner.FEW_LEAK_RUNS);
-        Failure failure = outcome.failure();
-        if (failure != null && failure.call() == 0) {
-            triage(programs.subList(0, last), outcome);
+        if (rest.size() == programs.size()) {
+            // They fail only together.
+            check(programs);
+        } else if (!rest.isEmpty()
+                && (crash != null || unexplained.values().stream().anyMatch(left -> left > 0))) {
+            locate(rest, runner.growthOf(rest));
         }
-        return true;
     }
 
-    /** The part to try first. Most leaks of released kernels are on error paths or in hugetlb. */
-    private static List<Program> suspects(List<Program> programs, Map<String, Long> growth) {
-        boolean hugetlb = growth.keySet().stream().anyMatch(gauge -> gauge.contains("hugetlb"));
-        List<Program> likely = programs.stream()
-                .filter(program -> program.uses(hugetlb ? Arg.HUGETLB : Arg.FAIL_NTH))
-                .toList();
-        return likely.isEmpty() || likely.size() == programs.size() ? programs.subList(0, programs.size() / 2) : likely;
+    /** Runs programs from the initial state, and judges what shows after their calls. Returns those failures. */
+    private List<Failure> check(List<Program> programs) {
+        List<Program> earlier = programs.subList(0, programs.size() - 1);
+        Outcome outcome = runner.check(earlier, programs.get(earlier.size()), Runner.FEW_LEAK_RUNS);
+        Failure failure = outcome.failure();
+        if (failure == null || failure.call() > 0) {
+            return List.of();
+        }
+        triage(earlier, outcome);
+        return outcome.failures();
     }
 
     private void triage(List<Program> earlier, Outcome outcome) {

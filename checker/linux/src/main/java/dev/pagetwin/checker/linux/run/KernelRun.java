@@ -163,6 +163,10 @@ final class KernelRun {
                 .toList();
     }
 
+    Capabilities features() {
+        return campaign.kernel();
+    }
+
     /** Replays and searches. The default search is doubled if its coverage is {@code incomplete}. */
     void check(Predicate<BitSet> incomplete) {
         KernelCampaign state = new KernelCampaign(campaign, target.search(), context);

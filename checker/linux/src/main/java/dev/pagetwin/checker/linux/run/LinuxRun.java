@@ -62,6 +62,9 @@ final class LinuxRun implements AutoCloseable {
     /** They stay booted for the whole command. */
     private final Map<Runner, VmPool> runners = new HashMap<>();
 
+    /** The features that the series has lost, once the base was probed. */
+    private @Nullable List<TestResult> lost;
+
     /** A base kernel that boots. */
     private record Base(Build build, VmConfig vm, Runner runner) {}
 
@@ -91,7 +94,10 @@ final class LinuxRun implements AutoCloseable {
             base = patches == 0 ? null : kernels.build(series.base());
         } catch (BadInput e) {
             broken = e;
-            summary.line("base", "does not build, so failures cannot be blamed on the series");
+            summary.line(
+                    "base",
+                    "does not build, so failures cannot be blamed on the series: "
+                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
         }
         baseBuild = base;
         try {
@@ -133,6 +139,11 @@ final class LinuxRun implements AutoCloseable {
         budget();
         Base base = bootBase();
         return compare(base, coverage, run -> {
+            if (request.failFast()
+                    && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
+                summary.line(KernelSummary.SKIPPED, "the replays and the search, because of --fail-fast");
+                return;
+            }
             run.check(ran -> gate.wantsMoreSearch(coverage.measure(ran)));
             if (base != null) {
                 run.findFixed(() -> failuresOf(base));
@@ -219,6 +230,15 @@ final class LinuxRun implements AutoCloseable {
         runners.values().forEach(VmPool::close);
     }
 
+    private List<TestResult> lostFeatures(@Nullable Base base, Capabilities patched) {
+        List<TestResult> tests = lost;
+        if (tests == null) {
+            tests = base == null ? List.of() : PatchVerdict.lostFeatures(featuresOf(base, patched), patched);
+            lost = tests;
+        }
+        return tests;
+    }
+
     /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */
     private Capabilities featuresOf(Base base, Capabilities patched) {
         try {
@@ -277,9 +297,7 @@ final class LinuxRun implements AutoCloseable {
         OverallProgress.stage(context, 0.9);
         CoverageReport report = coverage.measure(done.coverage());
         Capabilities features = done.kernel();
-        List<TestResult> lost = base == null || features == null
-                ? List.of()
-                : PatchVerdict.lostFeatures(featuresOf(base, features), features);
+        List<TestResult> lost = features == null ? List.of() : lostFeatures(base, features);
         List<TestResult> found = new ArrayList<>(lost);
         context.baseline().apply(summary.result()).tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
