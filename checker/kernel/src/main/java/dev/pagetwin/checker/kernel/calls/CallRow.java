@@ -37,7 +37,7 @@ public record CallRow(
         ALWAYS,
         /** Only one program in eight may draw it. */
         RARE,
-        /** Coverage guidance never raises its weight. */
+        /** Coverage guidance never raises its weight, and the shrinker drops it first. */
         SLOW,
         /** It is no trait of a failure. */
         ORDINARY,

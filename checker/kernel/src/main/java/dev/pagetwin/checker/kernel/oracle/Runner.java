@@ -28,14 +28,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every method may throw {@link Crash} and {@link GuestException}.
  */
 public final class Runner implements AutoCloseable {
-    /** A cache fills once or a few times. A leak grows with every run. */
-    public static final int LEAK_RUNS = 8;
+    /** A cache fills once or a few times. A leak keeps growing. */
+    public static final int LEAK_RUNS = 10;
+
+    /** A leak may pause once in so many runs: when a slab is full, its new page is the allocation that fails. */
+    public static final int RUNS_PER_PAUSE = 5;
 
     /** Enough to pick a suspect, or while shrinking. */
     public static final int FEW_LEAK_RUNS = 2;
 
     /** One more run of a batch is much cheaper than a needless search for its culprit. */
-    private static final int BATCH_RUNS = 5;
+    private static final int BATCH_RUNS = 3;
 
     /** What a reading of the gauges and the start of a program cost, in calls. */
     private static final int READING_COST = 30;
@@ -201,9 +204,9 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Runs programs with every oracle. They have leaked if they leave a gauge higher than a setup alone does, and
-     * each repetition raises it again.
+     * the repetitions raise it again.
      *
-     * @param runs how often a gauge must grow, at least 2
+     * @param runs at least 2
      */
     public Outcome check(List<Program> earlier, Program program, int runs) {
         List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
@@ -250,7 +253,7 @@ public final class Runner implements AutoCloseable {
         return suspects;
     }
 
-    /** Repeats the programs for as long as a {@code doubted} gauge has grown in every run, and keeps the least growth. */
+    /** Repeats the programs for as long as a {@code doubted} gauge keeps growing, and keeps the least growth. */
     private Reading growth(List<Program> programs, int runs, Predicate<String> doubted) {
         Call last = programs.get(programs.size() - 1).setup();
         // The first use of zswap creates its pool.
@@ -262,6 +265,7 @@ public final class Runner implements AutoCloseable {
         boolean stateKept = references.containsKey(plain);
         Usage growth = reading.usage().since(reference(plain));
         Map<String, Long> least = growth.gauges();
+        Map<String, Integer> pauses = new HashMap<>();
         for (int run = 2; run <= runs && least.keySet().stream().anyMatch(doubted); run++) {
             if (run == 2) {
                 if (!stateKept) {
@@ -277,7 +281,9 @@ public final class Runner implements AutoCloseable {
                 return reading;
             }
             Map<String, Long> more = reading.usage().growthSince(before);
-            least.keySet().retainAll(more.keySet());
+            least.keySet()
+                    .removeIf(gauge ->
+                            !more.containsKey(gauge) && pauses.merge(gauge, 1, Integer::sum) > runs / RUNS_PER_PAUSE);
             least.replaceAll((gauge, amount) -> Math.min(amount, more.getOrDefault(gauge, amount)));
         }
         return new Reading(growth, null);

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -83,6 +84,7 @@ public final class Shrinker {
         Shrinker shrinker = new Shrinker(runner, kernel, stop, start, wanted, known);
         shrinker.cutAfterFailure();
         shrinker.dropEarlier();
+        shrinker.dropSlow();
         shrinker.slice();
         shrinker.locate();
         shrinker.calm(0, shrinker.program.calls().size());
@@ -234,6 +236,14 @@ public final class Shrinker {
                 calm((from + to) / 2, to);
             }
         }
+    }
+
+    /** One such call costs as much as all others together, in each later attempt. */
+    private void dropSlow() {
+        List<Step> steps = new ArrayList<>(program.steps());
+        steps.removeIf(step -> step.calls().stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.SLOW)));
+        attemptSteps(steps);
     }
 
     private void dropTypes() {

@@ -43,6 +43,8 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         LATE_WARNING,
         /** The gauge grows by the amount. */
         LEAK,
+        /** The same, except at every fifth strike. */
+        PAUSING_LEAK,
         /** The gauge grows by 1, until it has reached the amount. This is no bug. */
         CACHE
     }
@@ -80,6 +82,7 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
     long growth(int strikes) {
         return switch (effect) {
             case LEAK -> (long) amount * strikes;
+            case PAUSING_LEAK -> (long) amount * (strikes - strikes / 5);
             case CACHE -> Math.min(amount, strikes);
             default -> 0;
         };
