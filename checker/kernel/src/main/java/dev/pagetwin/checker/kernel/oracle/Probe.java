@@ -12,6 +12,8 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -47,6 +49,23 @@ public final class Probe {
         return found;
     }
 
+    /** The probes that run some of these instructions. Each is a short way into a patch, for a search to start from. */
+    public static List<Program> reaching(Runner runner, Capabilities kernel, BitSet marks) {
+        return CallTable.features().stream()
+                .filter(feature -> !marks.isEmpty() && kernel.has(feature) && feature != Feature.TWO_CPUS)
+                .map(feature -> program(kernel, feature))
+                .filter(probe -> runner.run(probe).trace().coverage().intersects(marks))
+                .toList();
+    }
+
+    private static Program program(Capabilities kernel, Feature feature) {
+        Program probe = Program.parse(
+                feature.probe().replace("CONT", "" + kernel.contOrder()).replace("PMD", "" + kernel.pmdOrder()));
+        return feature.probe().contains("swap=")
+                ? probe
+                : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
+    }
+
     private static @Nullable String refusal(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
             return runner.image().oneCpuBecause();
@@ -55,14 +74,11 @@ public final class Probe {
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
             return "pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest";
         }
-        Program probe = Program.parse(
-                feature.probe().replace("CONT", "" + found.contOrder()).replace("PMD", "" + found.pmdOrder()));
-        Call setup = feature.probe().contains("swap=")
-                ? probe.setup()
-                : probe.setup().with(Arg.SWAP, found.anySwapDevice());
+        Program probe = program(found, feature);
+        Call setup = probe.setup();
         runner.reset(setup);
         String before = counter(runner, feature.counter());
-        Outcome outcome = runner.next(new Program(setup, probe.calls()), false);
+        Outcome outcome = runner.next(probe, false);
         Trace trace = outcome.trace();
         // A probe that crashes the kernel has found the feature; the search will report the crash.
         for (int i = 0; i <= probe.calls().size(); i++) {

@@ -28,17 +28,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every method may throw {@link Crash} and {@link GuestException}.
  */
 public final class Runner implements AutoCloseable {
-    /** A cache fills once or a few times. A leak keeps growing. */
-    public static final int LEAK_RUNS = 10;
-
-    /** A leak may pause once in so many runs: when a slab is full, its new page is the allocation that fails. */
-    public static final int RUNS_PER_PAUSE = 5;
+    /** How often a gauge must have grown. A cache fills once or a few times, and a leak keeps growing. */
+    public static final int LEAK_READINGS = 6;
 
     /** Enough to pick a suspect, or while shrinking. */
-    public static final int FEW_LEAK_RUNS = 2;
+    public static final int FEW_LEAK_READINGS = 2;
 
     /** One more run of a batch is much cheaper than a needless search for its culprit. */
-    private static final int BATCH_RUNS = 3;
+    private static final int BATCH_READINGS = 3;
+
+    /**
+     * The runs before each later reading. A reading frees empty slabs. Once leaked objects have filled the others, the
+     * next run needs a page for a new one, so that {@code fail-nth} hits another allocation and leaks nothing.
+     */
+    private static final int RUNS_PER_LATE_READING = 3;
 
     /** What a reading of the gauges and the start of a program cost, in calls. */
     private static final int READING_COST = 30;
@@ -199,22 +202,22 @@ public final class Runner implements AutoCloseable {
 
     /** Runs a program from the initial state, with every oracle. */
     public Outcome check(Program program) {
-        return check(List.of(), program, LEAK_RUNS);
+        return check(List.of(), program, LEAK_READINGS);
     }
 
     /**
      * Runs programs with every oracle. They have leaked if they leave a gauge higher than a setup alone does, and
      * the repetitions raise it again.
      *
-     * @param runs at least 2
+     * @param readings how often a gauge must have grown, at least 2
      */
-    public Outcome check(List<Program> earlier, Program program, int runs) {
+    public Outcome check(List<Program> earlier, Program program, int readings) {
         List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
         Outcome outcome = run(earlier, program, false);
         if (outcome.failure() != null) {
             return outcome;
         }
-        Reading growth = growth(all, runs, any -> true);
+        Reading growth = growth(all, readings, any -> true);
         Failure crash = growth.crash();
         if (crash != null) {
             return outcome.failing(crash.afterTheCalls());
@@ -225,7 +228,7 @@ public final class Runner implements AutoCloseable {
 
     /** What programs have added to the gauges, when they have just run from the initial state. It picks suspects. */
     public Reading growthNow(List<Program> programs) {
-        return growth(programs, BATCH_RUNS, Gauge::holdsCaches);
+        return growth(programs, BATCH_READINGS, Gauge::holdsCaches);
     }
 
     /** The same for programs that have yet to run. */
@@ -254,7 +257,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Repeats the programs for as long as a {@code doubted} gauge keeps growing, and keeps the least growth. */
-    private Reading growth(List<Program> programs, int runs, Predicate<String> doubted) {
+    private Reading growth(List<Program> programs, int readings, Predicate<String> doubted) {
         Call last = programs.get(programs.size() - 1).setup();
         // The first use of zswap creates its pool.
         Call plain = undoing(last).with(Arg.ZSWAP, programs.stream().anyMatch(one -> one.uses(Arg.ZSWAP)));
@@ -265,9 +268,9 @@ public final class Runner implements AutoCloseable {
         boolean stateKept = references.containsKey(plain);
         Usage growth = reading.usage().since(reference(plain));
         Map<String, Long> least = growth.gauges();
-        Map<String, Integer> pauses = new HashMap<>();
-        for (int run = 2; run <= runs && least.keySet().stream().anyMatch(doubted); run++) {
-            if (run == 2) {
+        int done = 1;
+        for (int n = 2; n <= readings && least.keySet().stream().anyMatch(doubted); n++) {
+            if (n == 2) {
                 if (!stateKept) {
                     again(programs);
                 }
@@ -275,15 +278,16 @@ public final class Runner implements AutoCloseable {
                 reading = settled(last);
             }
             Usage before = reading.usage();
-            Reading crashed = reading.crash() == null ? repeat(programs, run - 1) : reading;
+            Reading crashed = reading.crash() == null ? null : reading;
+            for (int i = 0; i < (n <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING) && crashed == null; i++) {
+                crashed = repeat(programs, done++);
+            }
             reading = crashed == null ? settled(last) : crashed;
             if (reading.crash() != null) {
                 return reading;
             }
             Map<String, Long> more = reading.usage().growthSince(before);
-            least.keySet()
-                    .removeIf(gauge ->
-                            !more.containsKey(gauge) && pauses.merge(gauge, 1, Integer::sum) > runs / RUNS_PER_PAUSE);
+            least.keySet().retainAll(more.keySet());
             least.replaceAll((gauge, amount) -> Math.min(amount, more.getOrDefault(gauge, amount)));
         }
         return new Reading(growth, null);

@@ -175,7 +175,7 @@ public final class Session implements Programs.Tester {
     /** Runs programs from the initial state, and judges what shows after their calls. Returns those failures. */
     private List<Failure> check(List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Outcome outcome = runner.check(earlier, programs.get(earlier.size()), Runner.FEW_LEAK_RUNS);
+        Outcome outcome = runner.check(earlier, programs.get(earlier.size()), Runner.FEW_LEAK_READINGS);
         Failure failure = outcome.failure();
         if (failure == null || failure.call() > 0) {
             return List.of();

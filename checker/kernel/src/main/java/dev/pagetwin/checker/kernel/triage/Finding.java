@@ -56,9 +56,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /** Runs the programs on a kernel. A leak must grow so many times. */
-    Outcome runOn(Runner runner, int leakRuns) {
+    Outcome runOn(Runner runner, int leakReadings) {
         // Only what shows after the calls needs the kernel to settle.
-        return failure.call() == 0 ? runner.check(earlier, program, leakRuns) : runner.run(earlier, program, false);
+        return failure.call() == 0 ? runner.check(earlier, program, leakReadings) : runner.run(earlier, program, false);
     }
 
     /** This failure as an outcome of these programs has it, or null. */
@@ -73,6 +73,6 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
 
     /** This failure as a kernel shows it on exactly these programs, or null. */
     public @Nullable Finding repeatedOn(Runner runner) {
-        return in(runOn(runner, Runner.LEAK_RUNS));
+        return in(runOn(runner, Runner.LEAK_READINGS));
     }
 }

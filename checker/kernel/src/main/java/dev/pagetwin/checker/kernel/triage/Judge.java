@@ -105,7 +105,7 @@ public final class Judge {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
         Failure ours = finding.failure();
-        Outcome outcome = finding.runOn(unpatched, Runner.LEAK_RUNS);
+        Outcome outcome = finding.runOn(unpatched, Runner.LEAK_READINGS);
         Failure theirs = outcome.failure();
         if (theirs != null && theirs.kind() != Failure.Kind.LEAK) {
             if (theirs.crashed()) {
@@ -139,7 +139,7 @@ public final class Judge {
     /** The same failure at the same call. Of a leak, at least as much: a smaller one hides nothing. */
     private static boolean failsAlike(Runner runner, Finding finding) {
         Failure ours = finding.failure();
-        Outcome outcome = finding.runOn(runner, Runner.FEW_LEAK_RUNS);
+        Outcome outcome = finding.runOn(runner, Runner.FEW_LEAK_READINGS);
         if (ours.kind() == Failure.Kind.LEAK) {
             return outcome.failures().stream()
                     .anyMatch(theirs -> theirs.sameAs(ours) && theirs.amount() >= ours.amount());

@@ -151,7 +151,7 @@ public final class Shrinker {
     }
 
     private boolean fails(Finding candidate) {
-        Finding found = candidate.in(candidate.runOn(runner, Runner.FEW_LEAK_RUNS));
+        Finding found = candidate.in(candidate.runOn(runner, Runner.FEW_LEAK_READINGS));
         if (found == null || !wanted.test(found)) {
             return false;
         }

@@ -29,7 +29,7 @@ public final class Timing {
      * @return an outcome with the finding's failure if there is one, else that of the programs as they are
      */
     public static Outcome replay(Runner runner, Finding finding) {
-        Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_RUNS);
+        Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         Finding same = finding.in(exact);
         Failure other = exact.failure();
         if (same == null && (other == null || other.kind() == Failure.Kind.LEAK)) {
@@ -39,7 +39,7 @@ public final class Timing {
                     finding,
                     variant -> variant.earlier().equals(finding.earlier()) && variant.repeatedOn(runner) != null);
             if (varied != null) {
-                exact = varied.runOn(runner, Runner.LEAK_RUNS);
+                exact = varied.runOn(runner, Runner.LEAK_READINGS);
                 same = varied.in(exact);
             }
         }

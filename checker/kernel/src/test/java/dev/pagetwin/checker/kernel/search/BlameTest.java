@@ -131,9 +131,7 @@ class BlameTest {
 
     @Example
     void aCacheThatFillsIsNoLeak() {
-        String kernel =
-                "cache 1 pages on mmap; cache " + (Runner.LEAK_RUNS - Runner.LEAK_RUNS / Runner.RUNS_PER_PAUSE - 1)
-                        + " kmalloc-64 objects on munmap.all";
+        String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on munmap.all";
         Search.Result result = session(kernel, null, 1, SHORT, any -> false);
         assertThat(result.bugs()).isEmpty();
         assertThat(result.statistics().get("leak checks")).isPositive();

@@ -44,7 +44,7 @@ class ShrinkerTest {
         return new Finding(
                 earlier,
                 program,
-                runner(kernel).check(earlier, program, Runner.LEAK_RUNS).failure());
+                runner(kernel).check(earlier, program, Runner.LEAK_READINGS).failure());
     }
 
     @ParameterizedTest

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The search of a check, with what outlives it: the corpus in the cache, and the checkpoint of {@code --resume}. */
@@ -29,8 +30,12 @@ final class KernelCampaign {
     private final boolean resumed;
     private @Nullable String problem;
 
-    /** Throws {@link BadInput} if the saved campaign is another one, or none can be saved. */
-    KernelCampaign(Campaign fresh, SearchSettings settings, RunContext context) {
+    /**
+     * Throws {@link BadInput} if the saved campaign is another one, or none can be saved.
+     *
+     * @param probes programs that reach the patch
+     */
+    KernelCampaign(Campaign fresh, List<Program> probes, SearchSettings settings, RunContext context) {
         this.context = context;
         Path resume = settings.resume();
         file = resume == null ? null : new CheckpointFile(resume, fresh);
@@ -42,7 +47,11 @@ final class KernelCampaign {
             List<Program> imported = settings.seeded() ? List.of() : read(corpus, problems);
             problem = problems.isEmpty() ? null : problems.get(0);
             start = new Checkpoint(
-                    fresh.seed(), settings.seeded(), settings.width(context), Search.Result.initial(imported));
+                    fresh.seed(),
+                    settings.seeded(),
+                    settings.width(context),
+                    Search.Result.initial(
+                            Stream.concat(probes.stream(), imported.stream()).toList()));
             origin = origin(settings.seeded(), imported.size());
         } else {
             Integer threads = context.threads();

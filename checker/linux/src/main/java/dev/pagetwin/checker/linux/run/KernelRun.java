@@ -169,7 +169,8 @@ final class KernelRun {
 
     /** Replays and searches. The default search is doubled if its coverage is {@code incomplete}. */
     void check(Predicate<BitSet> incomplete) {
-        KernelCampaign state = new KernelCampaign(campaign, target.search(), context);
+        List<Program> probes = Probe.reaching(runner, features(), target.vm().marks());
+        KernelCampaign state = new KernelCampaign(campaign, probes, target.search(), context);
         OverallProgress.stage(context, context.budget().time() == null ? 0.1 : 0.02);
         List<TestResult> replayed =
                 replayAll(target.regressions().stream().map(KernelInput::read).toList(), true);
