@@ -11,6 +11,7 @@ import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -78,7 +79,7 @@ final class CollectCommand extends KernelBenchmark {
     /** A failure that does not repeat comes back as it is, and so counts against the benchmark. */
     private Finding shortened(VmPool vms, Capabilities features, Finding raw) {
         try (Runner runner = new Runner(vms)) {
-            return new Judge(runner, features, null, List.of(), () -> runner.cost() > SHRINKING_COST)
+            return new Judge(runner, features, null, new BitSet(), List.of(), () -> runner.cost() > SHRINKING_COST)
                     .judge(raw, raw.program().calls().size() > LONG)
                     .finding();
         }

@@ -14,13 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A program, what the guest reported, and the specification's judgement.
  *
  * @param judged the number of calls that were judged
- * @param failures none or one; or a leak for each gauge that grew, the most telling first
+ * @param failures at most one of a call, and then a late crash or a leak for each gauge that grew
  * @param abandoned why the rest was not judged although nothing failed, or null
  */
 public record Outcome(
@@ -146,10 +147,17 @@ public record Outcome(
     }
 
     public Outcome failing(Failure failure) {
-        return failing(List.of(failure));
+        return new Outcome(program, trace, judged, List.of(failure), null);
     }
 
-    Outcome failing(List<Failure> all) {
-        return new Outcome(program, trace, judged, all, all.isEmpty() ? abandoned : null);
+    Outcome alsoFailing(List<Failure> more) {
+        return more.isEmpty()
+                ? this
+                : new Outcome(
+                        program,
+                        trace,
+                        judged,
+                        Stream.concat(failures.stream(), more.stream()).toList(),
+                        null);
     }
 }

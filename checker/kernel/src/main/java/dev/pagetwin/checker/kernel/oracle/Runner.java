@@ -214,16 +214,30 @@ public final class Runner implements AutoCloseable {
     public Outcome check(List<Program> earlier, Program program, int readings) {
         List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
         Outcome outcome = run(earlier, program, false);
-        if (outcome.failure() != null) {
+        if (outcome.crashed()) {
             return outcome;
         }
         Reading growth = growth(all, readings, any -> true);
         Failure crash = growth.crash();
         if (crash != null) {
-            return outcome.failing(crash.afterTheCalls());
+            return outcome.alsoFailing(List.of(crash.afterTheCalls()));
         }
-        List<Failure> leaks = leaks(growth.usage().gauges(), program);
-        return leaks.isEmpty() ? outcome : outcome.failing(leaks);
+        return outcome.alsoFailing(leaks(growth.usage().gauges(), program));
+    }
+
+    /** The instructions that run in the boot, in some programs and in the deferred work after them. */
+    public BitSet coverageOf(List<Program> programs) {
+        reset(programs.get(0).setup());
+        BitSet ran = (BitSet) vm().bootTrace().coverage().clone();
+        for (Program program : programs) {
+            Outcome outcome = next(program, false);
+            ran.or(outcome.trace().coverage());
+            if (outcome.crashed()) {
+                return ran;
+            }
+        }
+        ran.or(vm().settle().coverage());
+        return ran;
     }
 
     /** What programs have added to the gauges, when they have just run from the initial state. It picks suspects. */

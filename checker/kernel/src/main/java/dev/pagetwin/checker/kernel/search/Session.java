@@ -61,7 +61,8 @@ public final class Session implements Programs.Tester {
         Guide guide = new Guide(task.corpus(), task.reached(), campaign.vm().marks());
         try (Runner runner = new Runner(tested);
                 @Nullable Runner base = unpatched == null ? null : new Runner(unpatched)) {
-            Judge judge = new Judge(runner, campaign.kernel(), base, campaign.baseline(), monitor);
+            Judge judge =
+                    new Judge(runner, campaign.kernel(), base, campaign.vm().marks(), campaign.baseline(), monitor);
             Session session = new Session(runner, new Bugs(judge, monitor, task.bugs()), monitor);
             session.statistics.add(Statistics.SESSIONS, 1);
             session.statistics.add(
@@ -176,12 +177,11 @@ public final class Session implements Programs.Tester {
     private List<Failure> check(List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
         Outcome outcome = runner.check(earlier, programs.get(earlier.size()), Runner.FEW_LEAK_READINGS);
-        Failure failure = outcome.failure();
-        if (failure == null || failure.call() > 0) {
-            return List.of();
-        }
-        triage(earlier, outcome);
-        return outcome.failures();
+        List<Failure> late = outcome.failures().stream()
+                .filter(failure -> failure.call() == 0)
+                .toList();
+        triage(earlier, new Outcome(outcome.program(), outcome.trace(), outcome.judged(), late, null));
+        return late;
     }
 
     private void triage(List<Program> earlier, Outcome outcome) {

@@ -49,7 +49,7 @@ public final class Bugs {
         this.listener = listener;
         this.earlier = List.copyOf(earlier);
         this.bugs = new ArrayList<>(earlier);
-        earlier.stream().filter(Bug::known).forEach(bug -> judge.remember(bug.signature()));
+        earlier.stream().filter(Bug::seenOnBase).forEach(bug -> judge.remember(bug.signature()));
     }
 
     public List<Bug> all() {

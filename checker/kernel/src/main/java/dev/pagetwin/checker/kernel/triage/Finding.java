@@ -50,6 +50,11 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(all.subList(0, earlier.size()), all.get(earlier.size()), failure);
     }
 
+    /** Without the calls after the failure. They cannot have caused it, unless a crash has followed. */
+    Finding cut() {
+        return failure.call() == 0 || failure.crashed() ? this : with(Slice.through(program, failure.call()));
+    }
+
     /** To try whether the program fails without the earlier ones. */
     Finding alone() {
         return new Finding(program, failure);

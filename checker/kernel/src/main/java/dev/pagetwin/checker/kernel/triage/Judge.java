@@ -3,7 +3,6 @@ package dev.pagetwin.checker.kernel.triage;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Judgement.Known;
@@ -15,6 +14,7 @@ import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +29,7 @@ public final class Judge {
     private final Runner tested;
     private final Capabilities kernel;
     private final @Nullable Runner base;
+    private final BitSet marks;
     private final List<Signature> baseline;
     private final Stop stop;
 
@@ -40,12 +41,20 @@ public final class Judge {
     /**
      * @param kernel the features of the kernel under test
      * @param base the kernel without the patch, or null
+     * @param marks the instructions of the patch; empty if they are not known
      * @param baseline known bugs. With a base they excuse no failure that repeats, and only tell when to ask it harder.
      */
-    public Judge(Runner tested, Capabilities kernel, @Nullable Runner base, List<Signature> baseline, Stop stop) {
+    public Judge(
+            Runner tested,
+            Capabilities kernel,
+            @Nullable Runner base,
+            BitSet marks,
+            List<Signature> baseline,
+            Stop stop) {
         this.tested = tested;
         this.kernel = kernel;
         this.base = base;
+        this.marks = marks;
         this.baseline = baseline;
         this.stop = stop;
     }
@@ -105,54 +114,88 @@ public final class Judge {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
         Failure ours = finding.failure();
-        Outcome outcome = finding.runOn(unpatched, Runner.LEAK_READINGS);
-        Failure theirs = outcome.failure();
-        if (theirs != null && theirs.kind() != Failure.Kind.LEAK) {
-            if (theirs.crashed()) {
-                return known(finding, Rule.BASE_FAILS_TOO);
-            }
+        Finding cut = finding.cut();
+        boolean familiar = seen(finding) || listed(finding);
+        if (familiar && !runsPatch(cut)) {
+            return known(finding, Rule.NO_CHANGED_CODE);
+        }
+        Failure theirs = otherThanLeak(unpatched, cut);
+        if (theirs != null) {
             if (lacksFeature(unpatched, finding)) {
                 return new New(finding);
+            }
+            if (theirs.crashed() || failsToo(ours, theirs)) {
+                remember(Signature.of(theirs));
+                return new Known(finding, Rule.BASE_FAILS_TOO);
             }
             if (theirs.source() != ours.source()) {
                 return new Unconfirmed(finding, Reason.BASE_FAILS_OTHERWISE);
             }
-            if (theirs.call() <= ours.call()) {
-                return known(finding, Rule.BASE_FAILS_TOO);
-            }
         }
-        Finding retimed = Timing.vary(unpatched, finding, variant -> failsAlike(unpatched, variant));
+        Finding retimed = Timing.vary(unpatched, cut, variant -> showsAgain(unpatched, variant));
         if (retimed != null) {
             return errorPaths(tested, finding) > errorPaths(unpatched, retimed)
                     ? new Unconfirmed(finding, Reason.MORE_ERROR_PATHS)
-                    : known(finding, Rule.OTHER_TIMING);
+                    : new Known(finding, Rule.OTHER_TIMING);
         }
-        boolean seen = seen(finding);
-        if ((seen || listed(finding)) && otherSettings(finding).anyMatch(other -> failsAlike(unpatched, other))) {
+        if (familiar && otherSettings(cut).anyMatch(other -> excuses(unpatched, other))) {
             return known(finding, Rule.OTHER_SETTINGS);
         }
-        return seen && ours.crashed()
+        if (familiar && !cut.equals(finding) && otherThanLeak(unpatched, finding) != null) {
+            return new Unconfirmed(finding, Reason.BASE_FAILS_LATER);
+        }
+        return seen(finding) && ours.source() == Failure.Source.CRASH
                 ? new Unconfirmed(finding, Reason.NEW_WAY_TO_KNOWN_CRASH)
                 : unlessInterrupted(new New(finding));
+    }
+
+    private boolean runsPatch(Finding finding) {
+        return marks.isEmpty() || tested.coverageOf(finding.programs()).intersects(marks);
+    }
+
+    private static @Nullable Failure otherThanLeak(Runner runner, Finding finding) {
+        Failure failure = finding.runOn(runner, Runner.FEW_LEAK_READINGS).failure();
+        return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
     }
 
     /** The same failure at the same call. Of a leak, at least as much: a smaller one hides nothing. */
     private static boolean failsAlike(Runner runner, Finding finding) {
         Failure ours = finding.failure();
-        Outcome outcome = finding.runOn(runner, Runner.FEW_LEAK_READINGS);
-        if (ours.kind() == Failure.Kind.LEAK) {
-            return outcome.failures().stream()
-                    .anyMatch(theirs -> theirs.sameAs(ours) && theirs.amount() >= ours.amount());
-        }
-        Finding same = finding.in(outcome);
-        return same != null && same.failure().call() == ours.call();
+        Finding same = finding.in(finding.runOn(runner, Runner.FEW_LEAK_READINGS));
+        return same != null
+                && same.failure().call() == ours.call()
+                && same.failure().amount() >= ours.amount()
+                && (same.failure().crashed() || !ours.crashed());
+    }
+
+    /** The same oracle fails no later. A wrong value of the base does not explain a crash that follows it. */
+    private static boolean failsToo(Failure ours, Failure theirs) {
+        return theirs.source() == ours.source()
+                && theirs.call() <= ours.call()
+                && (theirs.crashed() || !ours.crashed());
+    }
+
+    /** Whether a kernel has the failure on another program. A leak of another size is another leak. */
+    private static boolean showsAgain(Runner runner, Finding variant) {
+        Failure ours = variant.failure();
+        return variant.runOn(runner, Runner.FEW_LEAK_READINGS).failures().stream()
+                .anyMatch(theirs -> ours.kind() == Failure.Kind.LEAK
+                        ? theirs.sameAs(ours) && theirs.amount() == ours.amount()
+                        : failsToo(ours, theirs));
+    }
+
+    /** With other settings the base fails alike, and the patch adds nothing to its leak. */
+    private boolean excuses(Runner unpatched, Finding other) {
+        return failsAlike(unpatched, other)
+                && (other.failure().kind() != Failure.Kind.LEAK
+                        || showsAgain(unpatched, other) && showsAgain(tested, other));
     }
 
     /** In how many places of its calls a failed allocation causes a leak. One that the base has must not hide another. */
     private static long errorPaths(Runner runner, Finding finding) {
         return finding.failure().kind() == Failure.Kind.LEAK
-                ? Timing.allocations(finding)
-                        .filter(other -> failsAlike(runner, other))
+                ? Timing.allocations(runner, finding)
+                        .filter(other -> showsAgain(runner, other))
                         .count()
                 : 0;
     }

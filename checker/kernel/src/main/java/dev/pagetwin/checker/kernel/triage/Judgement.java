@@ -24,9 +24,11 @@ public sealed interface Judgement {
         /** A patch may rename a function, and stale memory decides whether a value is lost or wrong. */
         BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
         /** Any patch moves the window of a race, and may add or remove allocations. */
-        OTHER_TIMING("the base fails in the same way with another delay or fail-nth"),
+        OTHER_TIMING("the base fails too with another delay or fail-nth"),
         /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
         OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings"),
+        /** The symptom of a bug can depend on page frames, and these move with the size of the kernel. */
+        NO_CHANGED_CODE("the base is known to have such a bug, and no changed line ran"),
         /** A race may fail only while a leak check repeats it. No counterexample leads to that state. */
         KNOWN_AND_UNREPEATABLE("it does not repeat, and the base is known to have such a failure");
 
@@ -52,6 +54,7 @@ public sealed interface Judgement {
         DOES_NOT_REPEAT("it does not repeat from the initial state"),
         INTERRUPTED("the run was interrupted"),
         BASE_FAILS_OTHERWISE("another oracle fails on the base, so the two cannot be compared"),
+        BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),
         MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
         /** It may be the patch's fault or not, and the program must stay private. */
         NEW_WAY_TO_KNOWN_CRASH("the base has this crash too, but not on this program");

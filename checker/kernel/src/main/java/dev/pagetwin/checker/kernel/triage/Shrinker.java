@@ -85,6 +85,8 @@ public final class Shrinker {
         shrinker.cutAfterFailure();
         shrinker.dropEarlier();
         shrinker.dropSlow();
+        // Before any call is dropped, which could leave only a bug on an error path of the base.
+        shrinker.attempt(shrinker.mapped(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH)));
         shrinker.slice();
         shrinker.locate();
         shrinker.calm(0, shrinker.program.calls().size());

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -20,6 +21,12 @@ public final class Timing {
 
     /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
     private static final int BUDGET = 30_000;
+
+    /** How far all calls are moved together: in allocations, and in steps of instructions. */
+    private static final int MAX_COMMON_ALLOCATIONS = 3;
+
+    private static final int MAX_COMMON_DELAY = 6000;
+    private static final int COMMON_STEP = 200;
 
     private Timing() {}
 
@@ -46,13 +53,13 @@ public final class Timing {
         return same == null ? exact : exact.failing(same.failure());
     }
 
-    /** The first variant that {@code fails} accepts, or null. In each, one call has another fail-nth or delay. */
+    /** The first variant that {@code fails} accepts, or null. In each, calls have another fail-nth or delay. */
     static @Nullable Finding vary(Runner runner, Finding finding, Predicate<Finding> fails) {
         long limit = runner.cost() + BUDGET;
         for (int at = finding.earlier().size(); at >= 0; at--) {
             Finding part = finding.through(at);
             for (int i = part.program().calls().size() - 1; i >= 0 && runner.cost() < limit; i--) {
-                Optional<Finding> failing = Stream.concat(allocations(part, i), delays(runner, part, i))
+                Optional<Finding> failing = Stream.concat(allocations(runner, part, i), delays(runner, part, i))
                         .map(finding::startingWith)
                         .takeWhile(any -> runner.cost() < limit)
                         .filter(fails)
@@ -62,23 +69,67 @@ public final class Timing {
                 }
             }
         }
-        return null;
+        return together(finding)
+                .takeWhile(any -> runner.cost() < limit + BUDGET)
+                .filter(fails)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** A patch on a common path moves every call. So all delays move by the same time, and all fail-nth by the same number. */
+    private static Stream<Finding> together(Finding finding) {
+        List<Call> calls = finding.program().calls();
+        if (calls.stream()
+                        .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY))
+                        .count()
+                < 2) {
+            return Stream.empty();
+        }
+        int numbers = finding.program().uses(Arg.FAIL_NTH) ? MAX_COMMON_ALLOCATIONS : 0;
+        int times = finding.program().uses(Arg.DELAY) ? MAX_COMMON_DELAY / COMMON_STEP : 0;
+        return outwards(times)
+                .boxed()
+                .flatMap(time -> outwards(numbers)
+                        .mapToObj(number -> calls.stream()
+                                .map(call -> moved(moved(call, Arg.FAIL_NTH, number), Arg.DELAY, time * COMMON_STEP))
+                                .toList()))
+                .map(moved -> finding.with(new Program(finding.program().setup(), moved)));
+    }
+
+    /** 0, 1, -1, 2, -2 and so on. */
+    private static IntStream outwards(int max) {
+        return IntStream.rangeClosed(1, 2 * max + 1).map(i -> i % 2 == 0 ? i / 2 : -(i / 2));
+    }
+
+    private static Call moved(Call call, Arg arg, int by) {
+        return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
     }
 
     /** The variants in which another allocation fails. */
-    static Stream<Finding> allocations(Finding finding) {
+    static Stream<Finding> allocations(Runner runner, Finding finding) {
         return IntStream.rangeClosed(0, finding.earlier().size())
                 .mapToObj(finding::through)
                 .flatMap(part -> IntStream.range(0, part.program().calls().size())
                         .boxed()
-                        .flatMap(i -> allocations(part, i)))
+                        .flatMap(i -> allocations(runner, part, i)))
                 .map(finding::startingWith);
     }
 
-    private static Stream<Finding> allocations(Finding finding, int index) {
-        Call call = finding.program().calls().get(index);
-        int last = call.has(Arg.FAIL_NTH) ? Math.min(2 * call.get(Arg.FAIL_NTH) + 8, Arg.FAIL_NTH.max()) : 0;
+    /** Up to the last allocation that the call makes on this kernel. */
+    private static Stream<Finding> allocations(Runner runner, Finding finding, int index) {
+        int last = finding.program().calls().get(index).get(Arg.FAIL_NTH);
+        while (last > 0 && last < Arg.FAIL_NTH.max() && injects(runner, finding, index, last)) {
+            last = Math.min(2 * last, Arg.FAIL_NTH.max());
+        }
         return variants(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
+    }
+
+    private static boolean injects(Runner runner, Finding finding, int index, int nth) {
+        Program program = finding.program().with(index, call -> call.with(Arg.FAIL_NTH, nth));
+        Trace.Completion done =
+                runner.run(finding.earlier(), program, false).trace().completion(index + 1);
+        // A call that has crashed the kernel has not said.
+        return done == null || done.injected();
     }
 
     /** Around the recorded delay, at each moment at which the undisturbed call drops a lock, and evenly over the call. */

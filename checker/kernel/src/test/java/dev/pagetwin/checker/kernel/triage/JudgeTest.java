@@ -13,8 +13,11 @@ import dev.pagetwin.checker.kernel.triage.Judgement.Unconfirmed;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -51,7 +54,7 @@ class JudgeTest {
     /** {@code base} may be null. */
     static Judge judge(String patched, String base, Stop stop, String... baseline) {
         List<Signature> known = Stream.of(baseline).map(Signature::parse).toList();
-        return new Judge(runner(patched), ALL_FEATURES, base == null ? null : runner(base), known, stop);
+        return new Judge(runner(patched), ALL_FEATURES, base == null ? null : runner(base), new BitSet(), known, stop);
     }
 
     private static Judgement judgement(String patched, String base, String... baseline) {
@@ -78,6 +81,11 @@ class JudgeTest {
             OTHER_TIMING   | panic f on madvise.pageout race=1  | panic f on madvise.pageout race=1; shift 3
             OTHER_TIMING   | stall f on munmap fail-nth=3       | stall f on munmap fail-nth=3; shift 2
             OTHER_TIMING   | leak pages on munmap fail-nth=3    | leak pages on munmap fail-nth=3; shift -1
+            OTHER_TIMING   | leak pages on munmap fail-nth=3    | leak pages on munmap fail-nth=3; shift 20
+            OTHER_TIMING   | panic f on madvise.pageout race=1  | panic old_name on madvise.pageout race=1; shift 1
+            OTHER_TIMING   | lost-data on madvise.pageout race=1, read | wrong-data on madvise.pageout race=1, read; shift 1
+            OTHER_TIMING   | warning f on madvise.pageout race=1, munmap fail-nth=3 | warning f on madvise.pageout race=1, munmap fail-nth=3; shift 1
+            SAME_ON_BASE   | leak pages on mlock                | leak pages on mlock; wrong-result on mmap
             """)
     void excusesABugOfTheBaseByANamedRule(Rule rule, String patched, String base) {
         assertThat(rule(judgement(patched, base))).isEqualTo(rule);
@@ -93,6 +101,7 @@ class JudgeTest {
             the base leaks another    | leak pages on mlock                               | leak pins on mlock
             the base fails later      | wrong-result on munlock; wrong-result on munmap   | wrong-result on munmap
             the base crashes later    | lost-data on load; panic f on munmap              | panic f on munmap
+            only the patch crashes    | wrong-result on mlock; panic g on mlock, munlock  | wrong-result on mlock
             the base lacks the call   | warning f on madvise.guard-install                | wrong-result on madvise.guard-install
             its setting was not asked | warning f on mlock                                | warning f on setup zswap=yes, mlock
             """)
@@ -109,9 +118,57 @@ class JudgeTest {
     }
 
     @Test
-    void aLaterFailureOfTheBaseIsNoExcuse() {
+    void doesNotShrinkIntoAShiftedErrorPathOfTheBase() {
+        String base = "leak 50 pages on mlock fail-nth=2";
+        String patched = base + "; shift 1; leak pages on munlock";
+        Program program = PROGRAM.with(2, mlock -> mlock.with(Arg.FAIL_NTH, 3));
+        assertThat(judge(patched, base, Stop.NEVER).judge(finding(patched, program), true))
+                .isInstanceOf(New.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"wrong-result on munmap", "panic f on munmap"})
+    void aLaterFailureOfTheBaseIsNoExcuse(String base) {
         String patched = "lost-data on load";
-        assertThat(judge(patched, "wrong-result on munmap", Stop.NEVER).judge(finding(patched, PROGRAM), false))
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isInstanceOf(New.class);
+        assertThat(reason(judge(patched, base, Stop.NEVER, "lost data").judge(raw, false)))
+                .isEqualTo(Reason.BASE_FAILS_LATER);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MREMAP, lost data, true", "MLOCK, lost data, false", "MREMAP, lost tags, false"})
+    void aListedBugIsKnownIfNoChangedLineRan(CallType changed, String listed, boolean known) {
+        String patched = "lost-data on mlock, read";
+        BitSet marks = new BitSet();
+        marks.set(FakeVm.firstInstruction(changed));
+        Judge judge = new Judge(
+                runner(patched), ALL_FEATURES, runner(""), marks, List.of(Signature.parse(listed)), Stop.NEVER);
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
+        assertThat(judgement)
+                .isEqualTo(known ? new Known(judgement.finding(), Rule.NO_CHANGED_CODE) : new New(judgement.finding()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400", "4"})
+    void aLeakOfTheBaseWithOtherSettingsHidesNoOther(int amount) {
+        String base = "leak " + amount + " committed memory on setup zswap=yes, mmap";
+        assertThat(judgement(base + "; leak 4 committed memory on mmap, mlock", base, "leaked committed memory"))
+                .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aShiftedLeakHasAsManyErrorPaths() {
+        String base = "leak pages on munmap fail-nth=1; leak pages on munmap fail-nth=4";
+        assertThat(rule(judgement(base + "; shift 2", base))).isEqualTo(Rule.OTHER_TIMING);
+    }
+
+    @Test
+    void aRenamedCrashDoesNotMakeItsNewNameKnown() {
+        Judge judge = judge("warning g on mlock; warning g on fork", "warning f on mlock", Stop.NEVER);
+        assertThat(rule(judge.judge(finding("warning g on mlock", PROGRAM), true)))
+                .isEqualTo(Rule.BASE_FAILS_TOO);
+        assertThat(judge.judge(finding("warning g on fork", Program.parse("setup; fork child=B")), true))
                 .isInstanceOf(New.class);
     }
 

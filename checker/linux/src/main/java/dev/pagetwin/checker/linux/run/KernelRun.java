@@ -82,7 +82,8 @@ final class KernelRun {
         this.campaign = campaign;
         this.summary = summary;
         this.failures = new KernelFailures(target, campaign.kernel(), context, false);
-        this.judge = new Judge(runner, campaign.kernel(), base, campaign.baseline(), context.stop());
+        this.judge =
+                new Judge(runner, campaign.kernel(), base, target.vm().marks(), campaign.baseline(), context.stop());
     }
 
     /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */
@@ -289,7 +290,8 @@ final class KernelRun {
                 || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))) {
             return Stream.empty();
         }
-        Judge reversed = new Judge(unpatched, campaign.kernel(), runner, campaign.baseline(), context.stop());
+        Judge reversed =
+                new Judge(unpatched, campaign.kernel(), runner, new BitSet(), campaign.baseline(), context.stop());
         return reversed.judge(ofBase, true) instanceof Judgement.New gone ? Stream.of(gone.finding()) : Stream.empty();
     }
 
