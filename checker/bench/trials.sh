@@ -228,6 +228,39 @@ CASES = {
 }
 
 
+def explore(code, says, patch, *options):
+    return Case(code, says, 'diff', [patch], 'explore', list(options))
+
+
+def only(*roots):
+    return [word for root in roots for word in ('--root', root)]
+
+
+# A harmless patch that moves every call against the timer tick and the scheduler.
+DELAYS = sum((first(path, function, 'for (int turn = 0; turn < 300; turn++)\n\t\tcpu_relax();') for path, function in [
+    ('mm/memory.c', 'handle_mm_fault'), ('mm/memory.c', 'unmap_page_range'), ('mm/vmscan.c', 'pageout'), ('mm/madvise.c', 'do_madvise')]), [])
+FEW_CHANGES = r'PASS: .* [123] behaviour change'
+CASES |= {
+    'explore-rename': explore(0, 'no behaviour change', CASES['rename'].patches[0], '--depth', '1', '--no-functional-change'),
+    'explore-delays': explore(0, 'no behaviour change', DELAYS, '--depth', '1', '--no-functional-change'),
+    'explore-free-on-read': explore(0, FEW_CHANGES, CASES['free-on-read'].patches[0], *only('anon-swapped', 'anon-swapcache', 'shmem-swapped')),
+    'explore-copy-swap-cache': explore(0, FEW_CHANGES, CASES['copy-swap-cache'].patches[0], *only('anon-swapped', 'anon-swapcache')),
+    'explore-strict': explore(1, 'FAIL: .*behaviour change', CASES['free-on-read'].patches[0], *only('anon-swapped'), '--no-functional-change'),
+    'explore-zswap': explore(1, 'wrong data|lost data', CASES['zswap'].patches[0], *only('anon-zswap')),
+    'explore-vma-leak': explore(1, 'leaked vm_area_struct', CASES['vma-leak'].patches[0], '--depth', '1', *only('anon')),
+    'explore-wrprotect': explore(0, 'dearer fork', edit(
+        'arch/arm64/mm/contpte.c', 'contpte_wrprotect_ptes', r'(?s)contpte_try_unfold_partial.*;',
+        'for (; nr; nr--, ptep++, addr += PAGE_SIZE) {\n\t\tcontpte_try_unfold_partial(mm, addr, ptep, 1);\n'
+        '\t\t__wrprotect_ptes(mm, addr, ptep, 1);\n\t}'), '--depth', '1'),
+    'explore-free-dirty': explore(0, 'changed after madvise.free', edit(
+        'arch/arm64/mm/contpte.c', 'contpte_clear_young_dirty_ptes', r'/ PAGE_SIZE', r'\g<0> - 1'), '--depth', '1', *only('cont')),
+    'explore-untagging': explore(0, 'move_pages status .* is EFAULT', edit(
+        'mm/migrate.c', 'do_pages_stat_array', r'untagged_addr_remote\(mm, (\S+)\)', r'\1'), '--depth', '1', *only('cont')),
+    'explore-offset': explore(0, 'result of mmap is 0, was EOVERFLOW', edit(
+        'mm/mmap.c', 'file_mmap_ok', r'>> PAGE_SHIFT', r'\g<0> && jiffies == 1'), '--depth', '1', *only('shmem')),
+}
+
+
 def diffs(tree, patches):
     files = {}
     for patch in patches:
@@ -274,7 +307,7 @@ def trial(tree, name, case, directory):
     if case.command == 'replay':
         command += [root / 'counterexamples']
     else:
-        command += ['--out', directory, '--sarif', directory / 'sarif'] + (['--fail-fast'] if case.code == 1 else [])
+        command += ['--out', directory, '--sarif', directory / 'sarif'] + (['--fail-fast'] if case.code == 1 and case.command == 'check' else [])
     start = cpu_seconds()
     with open(directory / 'output', 'wb') as log:
         code = subprocess.run(command, input=stdin, stdout=log, stderr=log, check=False).returncode

@@ -22,6 +22,7 @@ enum {
 	NR_pread = 67,
 	NR_pwrite = 68,
 	NR_vmsplice = 75,
+	NR_fstat = 80,
 	NR_splice = 76,
 	NR_fsync = 82,
 	NR_personality = 92,
@@ -312,3 +313,7 @@ struct siginfo {
 	int error;
 	int code;
 };
+
+#define PAGEMAP_PRESENT_BIT 63
+#define PAGEMAP_PFN ((1UL << 55) - 1)
+#define MAX_FILE_SIZE (~0UL >> 1)

@@ -56,9 +56,10 @@ static long do_mmap(const struct call *call)
 	if (call->device)
 		return status(sys(mmap, address_of(call->va), size, protection(call), flags,
 		                  device_fd, device_address + offset));
+	offset = call->beyond ? MAX_FILE_SIZE & -shared->unit : position_of(call->off);
 	return status(sys(mmap, address_of(call->va), size + call->wide * WIDE_SIZE,
 	                  protection(call), flags, shared->file,
-	                  flags & MAP_ANONYMOUS ? 0 : position_of(call->off)));
+	                  flags & MAP_ANONYMOUS ? 0 : offset));
 }
 
 static long do_munmap_all(void)
@@ -227,9 +228,9 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 
 /* memory.reclaim retries for millions of instructions when it cannot get its amount. A signal ends
  * that. */
-static long do_reclaim(u64 size)
+static long do_reclaim(u64 size, long longer)
 {
-	int timer = signal_later(SIGALRM, 0, 100 * MICROSECOND + 5 * size);
+	int timer = signal_later(SIGALRM, 0, 100 * MICROSECOND + 5 * size + longer);
 	long result = print(reclaim_fd, "%d", (int)size);
 
 	sys(timer_delete, timer);
@@ -608,7 +609,7 @@ static long make_call(struct thread *self)
 	case CALL_INSPECT:
 		return status(do_inspect(call, pointer, size));
 	case CALL_RECLAIM:
-		return do_reclaim(size);
+		return do_reclaim(size, call->wait * MICROSECOND);
 	case CALL_SWAPOFF:
 		return switch_swap(call->swap);
 	case CALL_THP:
@@ -625,6 +626,11 @@ static long make_call(struct thread *self)
 		return echo("/proc/sys/vm/compact_memory", "1");
 	case CALL_SHRINK_SLAB:
 		return echo("/proc/sys/vm/drop_caches", "2");
+	case CALL_SLEEP:
+		sleep(0, call->wait * MICROSECOND);
+		return 0;
+	case CALL_OBSERVE:
+		return do_observe(self);
 	default:
 		return do_access(self);
 	}

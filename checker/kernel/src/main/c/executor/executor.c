@@ -16,6 +16,8 @@
 
 #include "system.h"
 
+#include "observe.h"
+
 #include "calls.h"
 
 #include "program.h"

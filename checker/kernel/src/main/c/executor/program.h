@@ -224,16 +224,6 @@ static long start_process(struct process *process, int flags)
 	return status(spawn(flags | SIGCHLD, &process->main.message, run_process, process));
 }
 
-static void send_file(struct thread *self, const char *path)
-{
-	int fd = open(path, O_RDONLY);
-	long size;
-
-	while ((size = sys(read, fd, self->message.text, sizeof(self->message.text))) > 0)
-		send(self, MESSAGE_TEXT, size);
-	sys(close, fd);
-}
-
 static void report_stall(struct thread *self)
 {
 	struct process *process = &shared->processes[fetch(self, shared->next)->mm];

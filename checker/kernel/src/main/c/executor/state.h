@@ -89,7 +89,7 @@ static struct shared {
 static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
-static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd;
+static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd, page_flags_fd, page_count_fd;
 static u64 device_address;
 /* A mapping of source_fd, which holds each value of a granule, and from the second page on the
  * source of UFFDIO_COPY. */

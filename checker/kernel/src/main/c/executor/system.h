@@ -327,6 +327,14 @@ static void flush(const char *path)
 	sleep(0, 100 * MICROSECOND);
 }
 
+/* move_pages() does that even if it has no page to move. */
+static void drain_lru_batches(void)
+{
+	int none;
+
+	sys(move_pages, 0, 0, &none, &none, &none);
+}
+
 static int swap_cached(void)
 {
 	flush(VM "stat_refresh");
@@ -344,8 +352,7 @@ static void settle(void)
 	/* khugepaged too keeps a process that has ended until it wakes. */
 	echo(THP "khugepaged/scan_sleep_millisecs", "10000");
 	sleep(0, SECOND / 4);
-	/* Drains the per-CPU LRU batches. */
-	sys(move_pages, 0, 0, path, path, path);
+	drain_lru_batches();
 	if (swap_cached())
 		print(reclaim_fd, "%d", SWAP_SIZE);
 	/* What reclaim leaves in the swap cache is no leak either, as long as swapoff frees it. */
@@ -494,6 +501,8 @@ static void prepare_system(void)
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
 	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
+	page_flags_fd = open("/proc/kpageflags", O_RDONLY);
+	page_count_fd = open("/proc/kpagecount", O_RDONLY);
 	device_fd = open("/dev/mem", O_RDWR);
 	device_address = read_number("/proc/cmdline", "device_megabyte=") << 20;
 }

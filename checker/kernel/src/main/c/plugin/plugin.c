@@ -72,6 +72,9 @@ static void *scoreboard;
 static struct counters *counters;
 /* Instructions since the request began. */
 static u64 work;
+/* Running totals, and their values when the latest call began. */
+static struct cost cost, cost_before;
+static int begun_call = NO_CALL;
 static struct block blocks[MAX_BLOCKS];
 static u32 block_count;
 /* The blocks that have run in this request, in the order of their first run. */
@@ -274,6 +277,17 @@ static void emit_coverage(int call)
 	emit(MESSAGE_COVERAGE, call, fresh, count * sizeof(*fresh));
 }
 
+/* In a race only the call that began last has a cost. */
+static void emit_cost(int call)
+{
+	struct cost spent = { work - cost_before.instructions,
+		              cost.invalidations - cost_before.invalidations,
+		              cost.interrupts - cost_before.interrupts };
+
+	if (call == begun_call)
+		emit(MESSAGE_COST, call, &spent, sizeof(spent));
+}
+
 /* Ends the answer to a request with a message of this type. */
 static void finish_request(int type, const void *payload, int size)
 {
@@ -284,6 +298,7 @@ static void finish_request(int type, const void *payload, int size)
 	reported_count = 0;
 	emit(MESSAGE_WORK, 0, &work, sizeof(work));
 	work = 0;
+	begun_call = NO_CALL;
 	emit(type, 0, payload, size);
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
@@ -332,6 +347,9 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		emit_page_tables(tables, message);
 		break;
 	case MESSAGE_BEGIN:
+		begun_call = message->index;
+		cost_before = cost;
+		cost_before.instructions = work;
 		if (!request.profile)
 			break;
 		profiled_call = message->index;
@@ -344,8 +362,10 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 	default:
 		if (message->size <= sizeof(message->text))
 			emit(message->type, message->index, message->text, message->size);
-		if (message->type == MESSAGE_RESULT)
+		if (message->type == MESSAGE_RESULT) {
+			emit_cost(message->index);
 			emit_coverage(message->index);
+		}
 	}
 }
 
@@ -449,6 +469,22 @@ static void on_point(unsigned int cpu, void *data)
 	}
 }
 
+static int is_tlbi(u32 instruction)
+{
+	return (instruction & 0xfff8e000) == 0xd5088000;
+}
+
+/* A read of ICC_IAR1_EL1, with which each handler starts. */
+static int acknowledges_interrupt(u32 instruction)
+{
+	return (instruction & ~0x1f) == 0xd538cc00;
+}
+
+static void on_counted(unsigned int cpu, void *total)
+{
+	++*(u64 *)total;
+}
+
 /* Whether another thread may find something new after this instruction. Locks are dropped by a
  * store-release, or by an atomic operation with release semantics alone. Only another CPU can
  * look while a spinlock is held, which is when PTEs are exchanged and TLBs invalidated. */
@@ -457,9 +493,8 @@ static int opens_window(u32 instruction)
 	int stlr = (instruction & 0x3ffffc00) == 0x089ffc00;
 	int atomic_release = (instruction & 0x3fe00c00) == 0x38600000;
 	int swp = (instruction & 0xff20fc00) == 0xf8208000;
-	int tlbi = (instruction & 0xfff8f000) == 0xd5088000;
 
-	return stlr || atomic_release || (cpus > 1 && (swp || tlbi));
+	return stlr || atomic_release || (cpus > 1 && (swp || is_tlbi(instruction)));
 }
 
 static void on_first_run(unsigned int cpu, void *data)
@@ -551,6 +586,10 @@ static void on_translate(void *block, void *unused)
 
 		qemu_plugin_insn_data(instruction, &word, sizeof(word));
 		point |= record && opens_window(word);
+		if (record && (is_tlbi(word) || acknowledges_interrupt(word)))
+			qemu_plugin_register_vcpu_insn_exec_cb(
+				instruction, on_counted, NO_REGISTERS,
+				is_tlbi(word) ? &cost.invalidations : &cost.interrupts);
 		if (word == (record ? HVC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,

@@ -21,6 +21,7 @@ public enum Arg {
     GROWSDOWN("MAP_GROWSDOWN"),
     DEVICE("maps device memory through /dev/mem"),
     WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
+    BEYOND("the mapping ends past the largest file size"),
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
     DATA("the byte that fills a granule", 0, Content.TORN - 1),
@@ -40,6 +41,8 @@ public enum Arg {
             "the sysfs or debugfs setting, by default KSM's use_zero_pages",
             "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"),
+    VIEW("what is reported: three pages, the process's VMAs, or the system's counters", "pages process system"),
+    WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
     PAGES("the size of the test range and of the program's file", 1, 4096),
     BELOW("the pages of the range below a page table boundary", 0, 4095),

@@ -33,7 +33,10 @@ public enum CallType {
     DMA("dma va granule data", Pins.DMA, CallFlag.ALWAYS_CHECKED, CallFlag.USES_RING, CallFlag.TEARS),
     UNPIN("unpin", Pins.UNPIN, CallFlag.USES_RING),
 
-    MMAP("mmap va len prot mte map off populate noreserve growsdown device wide", Mappings.MMAP, CallFlag.KILLABLE),
+    MMAP(
+            "mmap va len prot mte map off populate noreserve growsdown device wide beyond",
+            Mappings.MMAP,
+            CallFlag.KILLABLE),
     MUNMAP("munmap va len", Mappings.MUNMAP, CallFlag.KILLABLE),
     MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL, CallFlag.ALWAYS_CHECKED, CallFlag.UNKILLABLE, CallFlag.NO_RACE),
     MPROTECT("mprotect va len prot mte", Mappings.MPROTECT, CallFlag.KILLABLE),
@@ -98,7 +101,7 @@ public enum CallType {
     VMSPLICE_CLOSE("vmsplice.close", Rule.INVISIBLE, CallFlag.USES_PIPE),
     FALLOCATE("fallocate off len", Rule.INVISIBLE),
     FILE_SYNC("file.sync", Rule.INVISIBLE),
-    RECLAIM("reclaim len", Rule.INVISIBLE),
+    RECLAIM("reclaim len wait", Rule.INVISIBLE),
     SWAPOFF("swapoff swap", Rule.INVISIBLE, CallFlag.NOT_REENTRANT),
     THP("thp order smaller", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     ZSWAP("zswap zswap", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
@@ -107,7 +110,9 @@ public enum CallType {
     NUMA_SCAN("numa.scan", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     KHUGEPAGED("khugepaged", Rule.INVISIBLE),
     COMPACT("compact", Rule.INVISIBLE),
-    SHRINK_SLAB("shrink-slab", Rule.INVISIBLE);
+    SHRINK_SLAB("shrink-slab", Rule.INVISIBLE),
+    SLEEP("sleep wait", Rule.INVISIBLE),
+    OBSERVE("observe va len view", Rule.INVISIBLE);
 
     private final String text;
     private final Rule rule;

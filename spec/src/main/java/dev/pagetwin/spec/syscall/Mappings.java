@@ -45,6 +45,7 @@ final class Mappings {
         return (vma(call).fileBacked() || !call.has(Arg.OFF))
                 && (!call.has(Arg.WIDE) || call.range().end() == memory.pages())
                 && !call.has(Arg.GROWSDOWN)
+                && !call.has(Arg.BEYOND)
                 && !call.has(Arg.DEVICE);
     }
 

@@ -143,7 +143,7 @@ public final class DesignOptions {
         }
         if (sources.isEmpty()) {
             throw new BadInput(
-                    "--linux: found no --source, expected one; only check, replay and shrink take a whole tree");
+                    "--linux: found no --source, expected one; only check, explore, replay and shrink take a whole tree");
         }
         try {
             Path series = patch;

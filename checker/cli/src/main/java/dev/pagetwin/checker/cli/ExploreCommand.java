@@ -1,12 +1,14 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.catalogue.SeededBug;
+import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.run.ExhaustiveCheck;
+import dev.pagetwin.checker.run.RandomCheck;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.search.pair.Question;
 import dev.pagetwin.checker.target.BadInput;
@@ -22,18 +24,22 @@ import picocli.CommandLine.Option;
 /** {@code pagetwin explore}. */
 @CommandLine.Command(
         name = "explore",
-        header = "Test every reachable state of a small model.",
+        header = "Test every state of a small model, or a kernel's page states.",
         description = "Compares a design with the specification by breadth-first search, so a counterexample is "
-                + "as short as possible.",
+                + "as short as possible. With --kernel or --linux it searches the page states of a real kernel, and "
+                + "reports how a patch changes behaviour and costs.",
         footer = {
             "",
             "Examples:",
             "  pagetwin explore --preset tiny",
             "  pagetwin explore --bug unuse-forgets-restore --out found",
             "  pagetwin explore --preset small-mix --memory 8g --checkpoint saved",
-            "  pagetwin explore --preset tiny --engine spark --master local[2]"
+            "  pagetwin explore --preset tiny --engine spark --master local[2]",
+            "  pagetwin explore --linux ~/linux --patch HEAD~1..HEAD --no-functional-change"
         })
 final class ExploreCommand extends Command {
+    private static final int KERNEL_DEPTH = 2;
+
     @Option(
             names = "--preset",
             paramLabel = "NAME",
@@ -43,7 +49,19 @@ final class ExploreCommand extends Command {
     private List<String> presets = new ArrayList<>();
 
     @Mixin
-    private DesignOptions choice = new DesignOptions();
+    private TargetOptions target = new TargetOptions();
+
+    @Option(
+            names = "--root",
+            paramLabel = "NAME",
+            description = "For a kernel: start only from this kind of memory, such as shmem. Repeatable.")
+    private List<String> roots = new ArrayList<>();
+
+    @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
+    private boolean noFunctionalChange;
+
+    @Option(names = "--verbose", description = "For a kernel: print the whole summary and every change.")
+    private boolean verbose;
 
     @Option(names = "--bug", paramLabel = "BUG", description = "Search for this seeded bug and ignore other failures.")
     private @Nullable String bug;
@@ -65,7 +83,7 @@ final class ExploreCommand extends Command {
             paramLabel = "N",
             defaultValue = "" + Question.ANY,
             converter = Converters.Count.class,
-            description = "Maximum number of steps. Default: unlimited.")
+            description = "Maximum number of steps. Default: unlimited, or " + KERNEL_DEPTH + " for a kernel.")
     private int depth;
 
     @Mixin
@@ -85,6 +103,15 @@ final class ExploreCommand extends Command {
 
     @Override
     public Integer call() {
+        target.validate(this, "--preset", "--bug", "--spec-only", "--symmetry");
+        if (target.design().tree() == null) {
+            reject("unless --linux builds a kernel", "--no-functional-change");
+        }
+        if (target.wholeKernel()) {
+            return exploreKernel();
+        }
+        reject("unless a kernel is booted", "--root", "--verbose");
+        DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
         checkWords(wanted);
         return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
@@ -101,7 +128,31 @@ final class ExploreCommand extends Command {
         });
     }
 
+    private int exploreKernel() {
+        reject(
+                "on a kernel",
+                "--memory",
+                "--checkpoint",
+                "--every",
+                "--resume",
+                "--engine",
+                "--master",
+                "--shards",
+                "--conf");
+        ExploreRequest request =
+                new ExploreRequest(depth == Question.ANY ? KERNEL_DEPTH : depth, roots, noFunctionalChange);
+        RandomCheck.Settings settings = new RandomCheck.Settings(List.of(), null, null, verbose, false, null);
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                0,
+                search.threads(),
+                out,
+                context -> target.openKernel(this, context, settings, null).explore(request, context));
+    }
+
     private void checkWords(@Nullable SeededBug wanted) {
+        DesignOptions choice = target.design();
         if (specOnly && (wanted != null || choice.given())) {
             throw new BadInput(
                     "--spec-only: found " + (wanted != null ? "--bug" : choice.option()) + " too, expected none");

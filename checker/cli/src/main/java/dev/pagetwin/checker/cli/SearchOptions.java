@@ -22,7 +22,8 @@ final class SearchOptions {
             names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Search threads; state counts do not depend on them. Default: 2.")
+            description =
+                    "Search threads; state counts do not depend on them. Default: 2, or one per CPU for a kernel.")
     private @Nullable Integer workers;
 
     @Option(
@@ -52,6 +53,11 @@ final class SearchOptions {
 
     String words(@Nullable Cluster cluster) {
         return cluster != null ? cluster.words() : workers() + (workers() == 1 ? " thread" : " threads");
+    }
+
+    @Nullable
+    Integer threads() {
+        return workers;
     }
 
     private int workers() {

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.linux.run.KernelInput;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
+import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.DesignTarget;
@@ -75,7 +76,8 @@ final class TargetOptions {
     }
 
     /** The target of {@code --kernel} or {@code --linux}. */
-    Target openKernel(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
+    WholeKernel openKernel(
+            Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
         Path tree = design.tree();
         boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
         SearchSettings search = new SearchSettings(cache.cache(), kernel.mirror(), seeded, settings.resume(), cluster);
@@ -100,6 +102,10 @@ final class TargetOptions {
                 regressions,
                 settings.verbose(),
                 kernel.failFast());
+    }
+
+    DesignOptions design() {
+        return design;
     }
 
     boolean wholeKernel() {

@@ -4,6 +4,10 @@ import static dev.pagetwin.checker.cli.FakeLinux.patch;
 import static dev.pagetwin.checker.cli.FakeLinux.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
@@ -17,14 +21,19 @@ import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code check --linux} from the patch to the exit code, on a tree that has a bug of its own. */
+/** {@code check --linux} and {@code explore --linux} from the patch to the exit code, on a tree that has a bug of its own. */
 class CheckLinuxTest {
     private static final String HARMLESS = "count(mm);";
 
@@ -102,6 +111,66 @@ class CheckLinuxTest {
         Output.write(directory.resolve("first.patch"), first);
         Ran without = linux.run(directory, "replay", "--patch=first.patch", "--fail-under=0", cex);
         assertThat(without.code()).as("%s", without).isEqualTo(ExitCode.PASS);
+    }
+
+    private Ran explore(Object... options) {
+        return linux.run(
+                directory,
+                "explore",
+                Stream.concat(Stream.of("--patch=series.mbox", "--root=anon", "--depth=1"), Stream.of(options))
+                        .toArray());
+    }
+
+    @Test
+    void behaviourChangeInformsUnlessNoneIsClaimed() throws IOException {
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch("mm: count forks", "fork", seed("count forks on fork"))
+                        + patch("mm: unmap slowly", "munmap", seed("slow 20000 on munmap")));
+
+        Ran informed = explore("--html=report");
+        assertThat(informed.code()).as("%s", informed).isEqualTo(ExitCode.PASS);
+        assertThat(informed.words())
+                .contains("changed after fork in root anon, forks in vmstat is +1, was 0; 1 transition")
+                .contains("caused by patch 1/2 mm: count forks")
+                .contains("dearer munmap: 240,000 instructions, was 160,000, in 4 transitions of anon")
+                .endsWith("in each of 1 state, to depth 1; 5 transitions ran the patch; 1 behaviour change");
+        assertThat(Files.readString(directory.resolve("report/index.html")))
+                .contains("States and calls", "munmap mm\\u003dA va\\u003d3");
+
+        Ran strict = explore("--no-functional-change", "--json");
+        assertThat(strict.code()).as("%s", strict).isEqualTo(ExitCode.FAIL);
+        assertThat(strict.out()).contains("behaviourChanges", "costChanges", "behaviour change: forks in vmstat");
+
+        Output.write(directory.resolve("intended"), "behaviour change: forks in vmstat\n");
+        assertThat(explore("--no-functional-change", "--baseline=intended").code())
+                .isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void reportOfASearchLeavesOutACrashOfTheBase() throws IOException {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
+        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--html=report");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words()).contains("kept private and not expanded").endsWith("no behaviour change");
+        String page = Files.readString(directory.resolve("report/index.html"));
+        JsonObject data =
+                JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();
+        Map<Boolean, Set<String>> made = new HashMap<>();
+        for (JsonElement state :
+                data.getAsJsonArray("roots").get(0).getAsJsonObject().getAsJsonArray("states")) {
+            JsonArray cells = state.getAsJsonObject().getAsJsonArray("transitions");
+            boolean locked = state.getAsJsonObject().get("steps").toString().contains("mlock");
+            for (int i = 0; i < cells.size(); i += 3) {
+                String call = data.getAsJsonArray("texts")
+                        .get(cells.get(i).getAsInt())
+                        .getAsString();
+                made.computeIfAbsent(locked, any -> new HashSet<>()).add(call.split(" ")[0]);
+            }
+        }
+        assertThat(made.get(false)).contains("mremap");
+        assertThat(made.get(true)).contains("munlock").doesNotContain("mremap");
     }
 
     @Test

@@ -42,7 +42,7 @@ public final class Templates {
     }
 
     /** One-line JSON, safe inside a script element. */
-    static String data(JsonElement json) {
+    public static String data(JsonElement json) {
         return GSON.toJson(json);
     }
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.calls;
 
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -53,6 +55,8 @@ public record CallRow(
         OWN_PATH,
         /** It reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
         NO_INJECTION,
+        /** No page state shows its effect, so breadth-first search remembers that it was made. */
+        UNOBSERVABLE,
         READS_DATA,
         READS_TAGS
     }
@@ -72,7 +76,28 @@ public record CallRow(
         /** It stores few different values, so that KSM can merge. */
         FEW_VALUES,
         RACES,
-        WIDE
+        WIDE;
+
+        /** Those that hold in a program with this setup and these properties. */
+        public static Set<Condition> of(
+                Call setup, int pmdOrder, boolean files, boolean fewValues, boolean races, boolean wide) {
+            Set<Condition> conditions = EnumSet.allOf(Condition.class);
+            conditions.removeIf(condition -> !switch (condition) {
+                case UNCHECKED -> setup.has(Arg.UNCHECKED);
+                case HUGETLB -> setup.has(Arg.HUGETLB);
+                case SEALED -> setup.has(Arg.SEALED);
+                case HANDLER -> setup.has(Arg.HANDLER);
+                case POOL -> setup.has(Arg.POOL);
+                case DISK -> setup.has(Arg.FILE);
+                case LARGE_FOLIOS -> setup.has(Arg.ORDER);
+                case PMD -> setup.get(Arg.ORDER) == pmdOrder;
+                case FILES -> files;
+                case FEW_VALUES -> fewValues;
+                case RACES -> races;
+                case WIDE -> wide;
+            });
+            return conditions;
+        }
     }
 
     /** Written like {@code unchecked+files:6 pmd:2 1}: the first case whose conditions hold applies, or else 0. */

@@ -1,11 +1,13 @@
 package dev.pagetwin.checker.kernel.calls;
 
 import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -17,6 +19,19 @@ public final class CallTable {
     private final List<CallRow> rows = new ArrayList<>();
     private final List<Feature> features = new ArrayList<>(Feature.OF_ARGUMENTS);
     private final Map<String, Set<CallType>> users = new HashMap<>();
+
+    private final List<Builder> builders = new ArrayList<>();
+
+    /** The pages of a folio that a call names. */
+    public enum Part {
+        WHOLE,
+        HEAD,
+        MIDDLE,
+        TAIL
+    }
+
+    /** A call with which breadth-first search builds states. Its process and pages are left open. */
+    public record Builder(Call call, Part part) {}
 
     private CallTable() {}
 
@@ -51,6 +66,11 @@ public final class CallTable {
                 users.computeIfAbsent(name, any -> new HashSet<>())
                         .add(rows.get(rows.size() - 1).type());
             }
+        } else if (line.matches(" +builds .*")) {
+            String[] words = (line.strip() + " ").split(" ", 3);
+            builders.add(new Builder(
+                    Call.parse(rows.get(rows.size() - 1).type().text() + " " + words[2]),
+                    Part.valueOf(words[1].toUpperCase(Locale.ROOT))));
         } else if (!line.isBlank() && !line.startsWith("#")) {
             rows.add(CallRow.parse(columns));
         }
@@ -63,6 +83,10 @@ public final class CallTable {
 
     public static CallRow row(CallType type) {
         return TABLE.rows.get(type.ordinal());
+    }
+
+    public static List<Builder> builders() {
+        return List.copyOf(TABLE.builders);
     }
 
     /** In the order of probing: those of arguments, then those of calls. */

@@ -63,16 +63,17 @@ public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
         return growth;
     }
 
-    /** A counter that went below 0 is printed as a huge number, and wraps back here. */
     private static long number(String text, String key) {
         int at = text.indexOf(" " + key);
-        return at < 0
-                ? 0
-                : text.substring(at + 1 + key.length())
-                        .stripLeading()
-                        .chars()
-                        .takeWhile(Character::isDigit)
-                        .asLongStream()
-                        .reduce(0, (value, digit) -> value * 10 + digit - '0');
+        return at < 0 ? 0 : number(text.substring(at + 1 + key.length()).stripLeading());
+    }
+
+    /** The digits at the start. A counter that went below 0 is printed as a huge number, and wraps back here. */
+    static long number(String text) {
+        long value = 0;
+        for (int i = 0; i < text.length() && Character.isDigit(text.charAt(i)); i++) {
+            value = value * 10 + text.charAt(i) - '0';
+        }
+        return value;
     }
 }

@@ -1,2 +1,2 @@
-/** A guest's counters, as values. */
+/** A guest's page states and counters, as values. */
 package dev.pagetwin.checker.kernel.observe;

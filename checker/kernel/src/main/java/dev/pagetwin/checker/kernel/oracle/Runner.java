@@ -68,6 +68,9 @@ public final class Runner implements AutoCloseable {
     /** The programs whose result is the saved point of the last VM. */
     private List<Program> saved = List.of();
 
+    /** The program that is paused at the saved point of the last VM, or null. */
+    private @Nullable Program paused;
+
     private Call setup = PLAIN;
     private @Nullable String kallsyms;
     private long cost;
@@ -154,6 +157,7 @@ public final class Runner implements AutoCloseable {
     public void reset(Call suited) {
         setup = suited;
         saved = List.of();
+        paused = null;
         vm().reset();
     }
 
@@ -162,6 +166,43 @@ public final class Runner implements AutoCloseable {
         setup = program.setup();
         Trace trace = vm().run(program, profile);
         cost += cost(trace);
+        return judged(program, trace);
+    }
+
+    /**
+     * Goes to the state after a program's calls, with its processes alive. Returns false if it does not get there.
+     *
+     * @param earlier a program after which the kernel settles first, or null
+     */
+    public boolean pauseAfter(@Nullable Program earlier, Program program) {
+        if (earlier == null && program.equals(paused)) {
+            vm().restore();
+            return true;
+        }
+        reset(program.setup());
+        if (earlier != null && (next(earlier, false).crashed() || crash(vm().settle(), 0) != null)) {
+            return false;
+        }
+        if (vm().runTo(program, program.calls().size(), false).end() != Trace.End.PAUSED) {
+            return false;
+        }
+        vm().save();
+        paused = earlier == null ? program : null;
+        return true;
+    }
+
+    /**
+     * Makes the further calls of a program that is paused, and pauses it again.
+     *
+     * @param unchecked whether one of them is undefined, so that only crashes count
+     */
+    public Outcome resume(Program program, boolean unchecked) {
+        Trace trace = vm().runTo(program, program.calls().size(), false);
+        return judged(
+                unchecked ? new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()) : program, trace);
+    }
+
+    private Outcome judged(Program program, Trace trace) {
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize());
         Failure earlier = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
@@ -398,5 +439,6 @@ public final class Runner implements AutoCloseable {
         vms.forEach(image::release);
         vms.clear();
         saved = List.of();
+        paused = null;
     }
 }

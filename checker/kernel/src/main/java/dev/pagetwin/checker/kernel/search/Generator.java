@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallRow.Condition;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -73,7 +74,7 @@ final class Generator {
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         Set<CallRow.Condition> conditions =
-                Weights.conditions(setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses, wide);
+                Condition.of(setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses, wide);
         this.weights = Weights.draw(dice, conditions);
         this.raceWeights = Weights.inRaces(conditions);
     }
@@ -416,7 +417,7 @@ final class Generator {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MM, VA, LEN, FAIL_NTH, RACE, KILL, DELAY -> call.get(arg);
+            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, RACE, KILL, DELAY -> call.get(arg);
             case OFF ->
                 dice.oneIn(6)
                         ? fit(anyPage(), range.len())

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -94,6 +95,7 @@ final class Guide {
         int[] barren = barren(setup);
         return Stream.of(CallType.values())
                 .filter(type -> type.invisible() && barren[type.ordinal()] < PATIENCE)
+                .filter(type -> !CallTable.row(type).weight().cases().isEmpty())
                 .toList();
     }
 

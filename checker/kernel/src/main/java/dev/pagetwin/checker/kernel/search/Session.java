@@ -36,7 +36,8 @@ public final class Session implements Programs.Tester {
     /** What has run since the initial state. */
     private final List<Outcome> batch = new ArrayList<>();
 
-    private Session(Runner runner, Bugs bugs, Search.Monitor monitor) {
+    /** For programs of the caller's choice. The last must be followed by {@link #endBatch}. */
+    public Session(Runner runner, Bugs bugs, Search.Monitor monitor) {
         this.runner = runner;
         this.bugs = bugs;
         this.monitor = monitor;
@@ -97,6 +98,10 @@ public final class Session implements Programs.Tester {
         }
     }
 
+    public Statistics statistics() {
+        return statistics;
+    }
+
     @Override
     public List<Bug> bugs() {
         return bugs.all();
@@ -118,7 +123,7 @@ public final class Session implements Programs.Tester {
     }
 
     /** The judge needs the VM, so the failures of a batch wait until its gauges are read. */
-    private void endBatch() {
+    public void endBatch() {
         List<Outcome> outcomes = List.copyOf(batch);
         batch.clear();
         List<Program> programs = outcomes.stream().map(Outcome::program).toList();

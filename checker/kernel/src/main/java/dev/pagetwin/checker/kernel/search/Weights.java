@@ -3,10 +3,7 @@ package dev.pagetwin.checker.kernel.search;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallRow.Condition;
 import dev.pagetwin.checker.kernel.calls.CallTable;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
@@ -18,26 +15,6 @@ final class Weights {
     private static final List<String> FAMILIES = List.of("uffd", "vma", "swap", "sharing", "file");
 
     private Weights() {}
-
-    static Set<Condition> conditions(
-            Call setup, int pmdOrder, boolean files, boolean fewValues, boolean races, boolean wide) {
-        Set<Condition> conditions = EnumSet.allOf(Condition.class);
-        conditions.removeIf(condition -> !switch (condition) {
-            case UNCHECKED -> setup.has(Arg.UNCHECKED);
-            case HUGETLB -> setup.has(Arg.HUGETLB);
-            case SEALED -> setup.has(Arg.SEALED);
-            case HANDLER -> setup.has(Arg.HANDLER);
-            case POOL -> setup.has(Arg.POOL);
-            case DISK -> setup.has(Arg.FILE);
-            case LARGE_FOLIOS -> setup.has(Arg.ORDER);
-            case PMD -> setup.get(Arg.ORDER) == pmdOrder;
-            case FILES -> files;
-            case FEW_VALUES -> fewValues;
-            case RACES -> races;
-            case WIDE -> wide;
-        });
-        return conditions;
-    }
 
     static int[] draw(Dice dice, Set<Condition> program) {
         int keptInEight = dice.of(1, 2, 3, 5);

@@ -38,6 +38,9 @@ public final class Protocol {
     /** The tag of every granule of a free page in the initial state. */
     public static final int STALE_TAG = 9;
 
+    /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
+    public static final int SAMPLES = 3;
+
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
     static final int MAX_SETTINGS = 64;
@@ -62,6 +65,8 @@ public final class Protocol {
             struct range { u64 address, size; };
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
+            struct cost { u64 instructions, invalidations, interrupts; };
+            struct page_state { long pagemap, flags, count, resident, node; };
 
             /* Aligned to its size, so that it lies in one page. */
             struct message {
@@ -73,6 +78,7 @@ public final class Protocol {
             \t\tstruct access access;
             \t\tstruct result result;
             \t\tstruct range range;
+            \t\tstruct page_state pages[SAMPLES];
             \t\tchar text[1008];
             \t};
             } __attribute__((aligned(1024)));
@@ -107,6 +113,8 @@ public final class Protocol {
         ACCESS,
         RESULT,
         PAGE_TABLES,
+        PAGE_STATES,
+        COST,
         POINT,
         TEXT,
         COVERAGE,
@@ -132,6 +140,7 @@ public final class Protocol {
                         "STALL_INSTRUCTIONS = " + STALL_INSTRUCTIONS,
                         "STALE_DATA = " + STALE_DATA,
                         "STALE_TAG = " + STALE_TAG,
+                        "SAMPLES = " + SAMPLES,
                         "RAM_BASE = " + RAM_BASE,
                         "NO_CALL = " + NO_CALL,
                         "SNAPSHOTS = " + Snapshot.values().length,

@@ -49,6 +49,13 @@ public final class Trace {
      */
     public record Completion(Observation seen, long start, long end, boolean injected) {}
 
+    /**
+     * What the CPUs did from the start of a call to its end.
+     *
+     * @param invalidations TLBI instructions
+     */
+    public record Cost(long instructions, long invalidations, long interrupts) {}
+
     /** Blocks of kernel code that had not run since the request began. */
     private record Reached(int call, long[] blocks) {}
 
@@ -56,9 +63,11 @@ public final class Trace {
     private final Map<Integer, Completion> completions = new HashMap<>();
     private final Map<Integer, long[]> pageTables = new HashMap<>();
     private final Map<Integer, List<Point>> points = new HashMap<>();
+    private final Map<Integer, long[]> pageStates = new HashMap<>();
+    private final Map<Integer, Cost> costs = new HashMap<>();
+    private final Map<Integer, StringBuilder> texts = new TreeMap<>();
     private final List<Reached> reached = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
-    private final StringBuilder text = new StringBuilder();
     private @Nullable BitSet coverage;
     private long[] stack = {};
     private long waitStatus;
@@ -73,6 +82,9 @@ public final class Trace {
         completions.putAll(earlier.completions);
         pageTables.putAll(earlier.pageTables);
         points.putAll(earlier.points);
+        pageStates.putAll(earlier.pageStates);
+        costs.putAll(earlier.costs);
+        texts.putAll(earlier.texts);
         reached.addAll(earlier.reached);
         refusedSettings.putAll(earlier.refusedSettings);
         instructions = earlier.instructions;
@@ -92,6 +104,16 @@ public final class Trace {
     /** For each base page under test, the caller's last-level descriptor after the step that this call starts. */
     public long @Nullable [] pageTables(int call) {
         return pageTables.get(call);
+    }
+
+    /** What {@code observe} has reported about its pages: for each, the words of {@code struct page_state}. */
+    public long @Nullable [] pageStates(int call) {
+        return pageStates.get(call);
+    }
+
+    /** Null if the call has not returned, or a racing call began after it. */
+    public @Nullable Cost cost(int call) {
+        return costs.get(call);
     }
 
     /** Empty unless the program was profiled. */
@@ -134,9 +156,28 @@ public final class Trace {
                 .toArray();
     }
 
+    /** Those of some instructions that ran in a call. It must be the first call after a pause, or some may be left out. */
+    public BitSet ranIn(int call, BitSet wanted) {
+        BitSet ran = new BitSet();
+        for (Reached some : reached) {
+            for (int i = 0; some.call() == call && i < some.blocks().length; i++) {
+                long block = some.blocks()[i];
+                for (int at = start(block); at < end(block); at++) {
+                    ran.set(at, wanted.get(at));
+                }
+            }
+        }
+        return ran;
+    }
+
+    /** The files that {@code observe} has read. */
+    public String text(int call) {
+        return String.valueOf(texts.getOrDefault(call, new StringBuilder()));
+    }
+
     /** A file that was read, or the kernel stack of a process that sleeps forever. */
     public String text() {
-        return text.toString();
+        return String.join("", texts.values());
     }
 
     /** The return addresses of a kernel that spins forever. */
@@ -184,7 +225,11 @@ public final class Trace {
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();
-            case TEXT -> text.append(StandardCharsets.ISO_8859_1.decode(payload));
+            case PAGE_STATES -> pageStates.put(call, longs(payload));
+            case COST -> costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong()));
+            case TEXT ->
+                texts.computeIfAbsent(call, any -> new StringBuilder())
+                        .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
             case COVERAGE -> reached.add(new Reached(call, longs(payload)));
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;

@@ -92,7 +92,11 @@ public final class FakeVm implements Vm {
         Map<Integer, List<SeededBug>> striking = striking(calls);
         Map<SeededBug, Integer> strikes = new HashMap<>(state.strikes);
         CorrectAnswers correct = new CorrectAnswers(program.setup());
+        FakePages pages = new FakePages(program.setup());
+        Map<String, Integer> events = new TreeMap<>();
+        boolean sleeps = calls.stream().anyMatch(call -> call.type() == CallType.SLEEP);
         for (int index = 0; index < calls.size(); index++) {
+            long instructions = FakeKernel.CALL_DURATION;
             if (index == pause) {
                 return answer.ending(Protocol.Message.STEP);
             }
@@ -104,7 +108,17 @@ public final class FakeVm implements Vm {
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug.effect());
+                instructions += bug.effect() == Effect.SLOW ? bug.amount() : 0;
+                if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
+                    events.merge(bug.subject(), bug.amount(), Integer::sum);
+                }
             }
+            pages.make(calls.get(index));
+            events.merge("pgfault", calls.get(index).type().access() ? 1 : 0, Integer::sum);
+            if (calls.get(index).type() == CallType.OBSERVE) {
+                observe(answer, program, index, pages, events);
+            }
+            answer.send(Protocol.Message.COST, index, instructions, 0, 0);
             complete(answer, calls, index, seen, profile);
         }
         if (pause != Protocol.NO_CALL) {
@@ -116,6 +130,21 @@ public final class FakeVm implements Vm {
                 .forEach(armed::add);
         state = new State(strikes, armed, false);
         return answer.ending(Protocol.Message.READY);
+    }
+
+    private static void observe(
+            Answer answer, Program program, int index, FakePages pages, Map<String, Integer> events) {
+        Call call = program.calls().get(index - 1);
+        if (call.is(Arg.VIEW, "pages")) {
+            int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
+            answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
+            answer.send(Protocol.Message.PAGE_TABLES, index, new long[basePages]);
+        } else if (call.is(Arg.VIEW, "system")) {
+            StringBuilder text = new StringBuilder("\fvmstat\n");
+            events.forEach((name, count) -> text.append(name + " " + count + "\n"));
+            answer.messages.add(
+                    new Message(Protocol.Message.TEXT, index, text.toString().getBytes(StandardCharsets.US_ASCII)));
+        }
     }
 
     /** By the index of the call. */

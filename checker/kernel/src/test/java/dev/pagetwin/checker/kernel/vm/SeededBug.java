@@ -46,7 +46,13 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         /** The same, except at every fifth strike. */
         PAUSING_LEAK,
         /** The gauge grows by 1, until it has reached the amount. This is no bug. */
-        CACHE
+        CACHE,
+        /** The event of that name in /proc/vmstat rises by the amount. */
+        COUNT,
+        /** The same, but only in a program that never sleeps. */
+        UNDISTURBED_COUNT,
+        /** The call takes so many more instructions. */
+        SLOW
     }
 
     static SeededBug parse(String text) {

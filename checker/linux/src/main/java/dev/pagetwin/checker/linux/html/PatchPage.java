@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.pagetwin.checker.html.Templates;
+import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
@@ -15,15 +16,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The HTML report of a patch series: summary, failures and the diff annotated with coverage. */
+/** The HTML report of a run on a kernel: summary, failures, states and calls, and the diff annotated with coverage. */
 public final class PatchPage {
     private static final int CONTEXT = 3;
 
     private PatchPage() {}
 
-    /** A self-contained page. Each failure is a preformatted text. */
-    public static String html(String title, List<String> summary, List<String> failures, CoverageReport coverage) {
+    /** A self-contained page. Each failure is a preformatted text. There may be no patch, and no search. */
+    public static String html(
+            String title,
+            List<String> summary,
+            List<String> failures,
+            CoverageReport coverage,
+            @Nullable Exploration search) {
         return Templates.page(
                 PatchPage.class,
                 "patch",
@@ -39,12 +46,14 @@ public final class PatchPage {
                                         text.lines().map(PatchPage::expandTabs).toList()))
                                 .toList(),
                         "coverage",
-                        coverage.summary(),
+                        coverage.hunks().isEmpty() ? "" : coverage.summary(),
+                        "matrix",
+                        search == null ? "" : Templates.data(Matrix.of(search)),
                         "hunks",
                         IntStream.range(0, coverage.hunks().size())
                                 .mapToObj(i -> hunk(i, coverage.hunks().get(i)))
                                 .toList()),
-                "");
+                search == null ? "" : "matrix.js");
     }
 
     private static Map<String, Object> hunk(int id, HunkCoverage coverage) {

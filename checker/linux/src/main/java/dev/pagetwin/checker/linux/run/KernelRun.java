@@ -3,6 +3,10 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.explore.Change;
+import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.explore.Explorer;
+import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -13,6 +17,7 @@ import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Bugs;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.triage.Judgement;
@@ -35,6 +40,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -201,8 +207,16 @@ final class KernelRun {
         if (search.errors().isEmpty() && context.stop().requested()) {
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
         }
-        boolean failed = search.bugs().stream().anyMatch(Bug::isNew);
-        for (Bug bug : search.bugs()) {
+        report(search.bugs());
+        state.describe(summary);
+        summary.searched(state.campaign(), search);
+        monitor.end(search);
+        monitor.unshrunk().forEach(summary::unshrunk);
+    }
+
+    private void report(List<Bug> bugs) {
+        boolean failed = bugs.stream().anyMatch(Bug::isNew);
+        for (Bug bug : bugs) {
             // --fail-fast interrupts the work on other failures.
             boolean cutShort = failed
                     && !context.stop().requested()
@@ -212,19 +226,58 @@ final class KernelRun {
                 summary.add(noted(bug, failures.found(bug)));
             }
         }
-        state.describe(summary);
-        summary.searched(state.campaign(), search);
-        monitor.end(search);
-        monitor.unshrunk().forEach(summary::unshrunk);
     }
 
-    /** The sessions take over the VMs that are booted already. */
+    /** Searches breadth-first. {@code culprit} names the patch that causes a behaviour change. */
+    void explore(ExploreRequest request, BiFunction<Kernels, Change, String> culprit) {
+        Runner unpatched = base;
+        BitSet marks = target.vm().marks();
+        Kernels kernels = new Kernels(features(), marks, runner.image(), unpatched == null ? null : unpatched.image());
+        Bugs bugs = new Bugs(judge, new Bugs.Listener() {}, List.of());
+        releaseVms();
+        Explorer explorer = new Explorer(
+                kernels,
+                new Explorer.Triage(runner, bugs),
+                monitor(),
+                target.search().width(context));
+        Exploration search = explorer.explore(request.rootsOn(features()), request.depth());
+        runner.coverage().or(search.coverage());
+        report(bugs.all());
+        summary.fixed(search.ofBase().stream().flatMap(this::fixed).toList());
+        new ExploreReport(search, request, unpatched != null, !marks.isEmpty())
+                .addTo(summary, change -> culprit.apply(kernels, change));
+    }
+
+    private Explorer.Monitor monitor() {
+        return new Explorer.Monitor() {
+            @Override
+            public boolean requested() {
+                return context.stop().requested();
+            }
+
+            @Override
+            public void stage(double share) {
+                OverallProgress.stage(context, share);
+            }
+
+            @Override
+            public void progress(String doing, long done, long all) {
+                context.progress().at(doing, done, all);
+            }
+        };
+    }
+
+    /** The threads of a search take over the VMs that are booted already. */
+    private void releaseVms() {
+        runner.close();
+        if (base != null) {
+            base.close();
+        }
+    }
+
     private Search.Engine engine(int width) {
         Runner unpatched = base;
-        runner.close();
-        if (unpatched != null) {
-            unpatched.close();
-        }
+        releaseVms();
         return target.search().engine(width, runner.image(), unpatched == null ? null : unpatched.image());
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -13,6 +14,7 @@ import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.Gap;
+import dev.pagetwin.checker.linux.html.PatchPage;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
@@ -31,8 +33,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
@@ -56,6 +60,16 @@ final class KernelSummary {
     private final List<String> unwrapped = new ArrayList<>();
 
     private final Map<String, Long> counters = new LinkedHashMap<>();
+
+    /** What follows the rows: behaviour and cost changes. */
+    private final List<String> briefParagraphs = new ArrayList<>();
+
+    private final List<String> fullParagraphs = new ArrayList<>();
+    private int paragraphsLeftOut;
+    private @Nullable Explored explored;
+
+    /** A breadth-first search, what a pass of it means, and its part of the JSON report. */
+    private record Explored(Exploration search, String claim, JsonObject json) {}
 
     KernelSummary(boolean verbose) {
         this.verbose = verbose;
@@ -84,7 +98,38 @@ final class KernelSummary {
         JsonObject numbers = new JsonObject();
         counters.forEach((name, count) -> numbers.addProperty(name, count));
         json.add("counters", numbers);
-        return new RunResult(result.tests(), result.summary(), sentence(result, passed), json, null);
+        Explored search = explored;
+        if (search == null) {
+            return new RunResult(result.tests(), result.summary(), sentence(result, passed), json, null);
+        }
+        json.add("exploration", search.json());
+        return new RunResult(
+                result.tests(),
+                result.summary(),
+                sentence(result, search.claim()),
+                json,
+                page(result, CoverageReport.EMPTY));
+    }
+
+    /** Renders the HTML report, given its title. */
+    UnaryOperator<String> page(RunResult result, CoverageReport coverage) {
+        List<String> failures = result.tests().stream()
+                .filter(TestResult::isNewFailure)
+                .map(test -> test.name() + "\n" + test.text() + "\n" + test.detail())
+                .toList();
+        Exploration search = explored == null ? null : explored.search();
+        return title -> PatchPage.html(title, fullLines(), failures, coverage, search);
+    }
+
+    void explored(Exploration search, String claim, JsonObject json) {
+        explored = new Explored(search, claim, json);
+    }
+
+    /** Lines below the rows. Unless {@code shown}, they are only for --verbose and the reports. */
+    void paragraph(List<String> lines, boolean shown) {
+        fullParagraphs.addAll(lines);
+        briefParagraphs.addAll(shown ? lines : List.of());
+        paragraphsLeftOut += shown ? 0 : 1;
     }
 
     private String sentence(RunResult result, String passed) {
@@ -111,12 +156,18 @@ final class KernelSummary {
     }
 
     List<String> fullLines() {
-        return Stream.concat(full.lines().stream(), unwrapped.stream()).toList();
+        return Stream.of(full.lines(), unwrapped, fullParagraphs)
+                .flatMap(List::stream)
+                .toList();
     }
 
     private List<String> lines() {
         List<String> lines = new ArrayList<>(verbose ? full.lines() : brief.lines(MAX_LINES - unwrapped.size()));
         lines.addAll(unwrapped);
+        lines.addAll(verbose ? fullParagraphs : briefParagraphs);
+        if (!verbose && paragraphsLeftOut > 0) {
+            lines.add("and " + paragraphsLeftOut + " more; --verbose lists every change");
+        }
         if (verbose) {
             counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
         }

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
-import dev.pagetwin.checker.target.Target;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +27,7 @@ public record KernelTarget(
         List<Path> regressions,
         boolean verbose,
         boolean failFast)
-        implements Target {
+        implements WholeKernel {
 
     /** The committed baseline of a release's series, if there is one. */
     public static List<Path> knownIn(String release) {
@@ -45,6 +44,13 @@ public record KernelTarget(
     public RunResult check(RunContext context) {
         KernelSummary summary = new KernelSummary(verbose);
         KernelRun.run(this, context, summary, run -> run.check(coverage -> false));
+        return summary.concluded(summary.tests(), context, "");
+    }
+
+    @Override
+    public RunResult explore(ExploreRequest request, RunContext context) {
+        KernelSummary summary = new KernelSummary(verbose);
+        KernelRun.run(this, context, summary, run -> run.explore(request, (both, change) -> ""));
         return summary.concluded(summary.tests(), context, "");
     }
 

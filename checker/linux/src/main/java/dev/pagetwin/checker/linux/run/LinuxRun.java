@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.explore.Change;
+import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -20,7 +22,6 @@ import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.linux.html.PatchPage;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.stop.Unsupported;
@@ -149,6 +150,33 @@ final class LinuxRun implements AutoCloseable {
                 run.findFixed(() -> failuresOf(base));
             }
         });
+    }
+
+    RunResult explore(ExploreRequest search) {
+        if (series.patches().isEmpty()) {
+            if (search.noFunctionalChange()) {
+                throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
+            }
+            return alone(run -> run.explore(search, (both, change) -> ""), "");
+        }
+        Base base = bootBase();
+        if (base == null && search.noFunctionalChange()) {
+            summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
+        }
+        return compare(base, coverage(), run -> run.explore(search, this::culprit));
+    }
+
+    private String culprit(Kernels both, Change change) {
+        return PatchVerdict.firstFailing(series.patches(), patch -> {
+                    try {
+                        return both.shows(kernels.vm(kernels.build(patch.after())), change)
+                                ? Verdict.FAIL
+                                : Verdict.PASS;
+                    } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
+                        return Verdict.SKIP;
+                    }
+                })
+                .text();
     }
 
     RunResult replay(List<KernelInput> inputs) {
@@ -388,16 +416,8 @@ final class LinuxRun implements AutoCloseable {
                 report, coverage.verdict() == Verdict.PASS && tests.stream().noneMatch(TestResult::isNewFailure));
         RunResult result = summary.concluded(tests, context, passed);
         result.json().add("coverage", report.json());
-        List<String> failures = result.tests().stream()
-                .filter(TestResult::isNewFailure)
-                .map(test -> test.name() + "\n" + test.text() + "\n" + test.detail())
-                .toList();
         return new RunResult(
-                result.tests(),
-                result.summary(),
-                result.conclusion(),
-                result.json(),
-                verdict -> PatchPage.html(verdict, summary.fullLines(), failures, report));
+                result.tests(), result.summary(), result.conclusion(), result.json(), summary.page(result, report));
     }
 
     private void writeLcov(CoverageReport report) {

@@ -8,7 +8,6 @@ import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
-import dev.pagetwin.checker.target.Target;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -20,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param regressions the counterexamples that a check replays first
  */
 public record LinuxTarget(Request request, Setup setup, SearchSettings search, List<Path> regressions)
-        implements Target {
+        implements WholeKernel {
     /**
      * The user's options.
      *
@@ -47,6 +46,11 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     @Override
     public RunResult check(RunContext context) {
         return run(context, LinuxRun::check);
+    }
+
+    @Override
+    public RunResult explore(ExploreRequest search, RunContext context) {
+        return run(context, run -> run.explore(search));
     }
 
     @Override

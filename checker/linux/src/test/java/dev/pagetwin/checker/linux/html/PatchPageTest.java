@@ -17,7 +17,7 @@ class PatchPageTest {
         var line = new ChangedLine("mm/a.c", 2, "f", ChangedLine.Status.NEVER_RAN, "");
         var report =
                 new CoverageReport(List.of(new HunkCoverage(file, hunk, List.of(line), false)), List.of(), List.of());
-        assertThat(PatchPage.html("FAIL", List.of("the summary"), List.of("lost\n<tags>"), report))
+        assertThat(PatchPage.html("FAIL", List.of("the summary"), List.of("lost\n<tags>"), report, null))
                 .containsSubsequence(
                         "the summary",
                         "lost\n&lt;tags&gt;",

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reports what a process or an administrator can see. The host decides what it means. */
+
+static void send_file(struct thread *self, const char *path)
+{
+	int fd = open(path, O_RDONLY);
+	long size;
+
+	while ((size = sys(read, fd, self->message.text, sizeof(self->message.text))) > 0)
+		send(self, MESSAGE_TEXT, size);
+	sys(close, fd);
+}
+
+#define send_text(self, ...) send(self, MESSAGE_TEXT, format((self)->message.text, __VA_ARGS__))
+
+/* A form feed and a name start each section. */
+static void send_section(struct thread *self, const char *name, const char *path)
+{
+	send_text(self, "\f%s\n", name);
+	send_file(self, path);
+}
+
+static u64 read_entry(int fd, u64 index)
+{
+	u64 entry = 0;
+
+	sys(pread, fd, &entry, sizeof(entry), index * sizeof(entry));
+	return entry;
+}
+
+static void observe_pages(struct thread *self)
+{
+	const struct call *call = &self->call;
+	int pages[SAMPLES] = { call->va, call->va + call->len / 2, call->va + call->len - 1 };
+	struct page_state *states = self->message.pages;
+	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	u64 pointers[SAMPLES];
+	int nodes[SAMPLES];
+	long result;
+
+	for (int i = 0; i < SAMPLES; i++)
+		pointers[i] = pointer_to(pages[i]);
+	result = sys(move_pages, 0, SAMPLES, pointers, NULL, nodes);
+	for (int i = 0; i < SAMPLES; i++) {
+		u64 entry = read_entry(pagemap, address_of(pages[i]) / page_size);
+		int present = entry >> PAGEMAP_PRESENT_BIT;
+		u8 resident = 0;
+
+		states[i].pagemap = entry;
+		states[i].flags = present ? read_entry(page_flags_fd, entry & PAGEMAP_PFN) : 0;
+		states[i].count = present ? read_entry(page_count_fd, entry & PAGEMAP_PFN) : 0;
+		states[i].resident = sys(mincore, pointers[i], page_size, &resident) ?: resident;
+		states[i].node = result ?: nodes[i];
+	}
+	sys(close, pagemap);
+	send(self, MESSAGE_PAGE_STATES, SAMPLES * sizeof(*states));
+}
+
+static void observe_process(struct thread *self)
+{
+	send_text(self, "\frange\n%x %x %x\n", shared->base, shared->unit, shared->origin);
+	send_section(self, "smaps", "/proc/self/smaps");
+	send_section(self, "status", "/proc/self/status");
+}
+
+static void observe_file(struct thread *self)
+{
+	enum {
+		STAT_WORDS = 16,
+		SIZE = 6,
+		BLOCKS = 8,
+		MAX_EXTENTS = 8
+	};
+	u64 stat[STAT_WORDS] = {};
+	long at = shared->origin;
+
+	sys(fstat, shared->file, stat);
+	send_text(self, "\ffile\nst_blocks %d\nst_size %x\nSEEK_HOLE", (int)stat[BLOCKS],
+	          stat[SIZE] - shared->origin);
+	for (int i = 0; i < MAX_EXTENTS && (at = sys(lseek, shared->file, at, SEEK_DATA)) >= 0;
+	     i++) {
+		int first = (at - shared->origin) / shared->unit;
+
+		at = sys(lseek, shared->file, at, SEEK_HOLE);
+		send_text(self, " %d-%d", first, (int)((at - shared->origin - 1) / shared->unit));
+	}
+}
+
+static void observe_system(struct thread *self)
+{
+	static const char *const cgroup_files[] = { "memory.current", "memory.swap.current",
+		                                    "memory.stat", "memory.events" };
+	static const char *const pool_counters[] = { "nr", "free", "resv", "surplus" };
+	char path[TEXT_SIZE];
+
+	drain_lru_batches();
+	flush(VM "stat_refresh");
+	send_section(self, "vmstat", "/proc/vmstat");
+	send_section(self, "meminfo", "/proc/meminfo");
+	for (int i = 0; i < ARRAY_SIZE(cgroup_files); i++) {
+		format(path, CGROUP "%s", cgroup_files[i]);
+		send_section(self, cgroup_files[i], path);
+	}
+	send_text(self, "\fhugetlb pool\n");
+	for (int i = 0; i < ARRAY_SIZE(pool_counters) && shared->setup.hugetlb; i++)
+		send_text(self, "%s_hugepages %d\n", pool_counters[i],
+		          (int)pool_counter(path, pool_counters[i]));
+	observe_file(self);
+}
+
+static long do_observe(struct thread *self)
+{
+	if (self->call.view == ARG_VIEW_PAGES)
+		observe_pages(self);
+	else if (self->call.view == ARG_VIEW_PROCESS)
+		observe_process(self);
+	else
+		observe_system(self);
+	return 0;
+}

@@ -1,0 +1,53 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import java.util.BitSet;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The kernel that is explored, and the one that it is compared with. Their images should keep VMs for the next user. */
+public final class Kernels {
+    private final Capabilities features;
+    private final BitSet marks;
+    private final Subject.Image tested;
+    private final Subject.@Nullable Image base;
+
+    /**
+     * @param features those of the kernel under test
+     * @param marks the instructions of its patch; may be empty
+     */
+    public Kernels(Capabilities features, BitSet marks, Vm.Image tested, Vm.@Nullable Image base) {
+        this.features = features;
+        this.marks = marks;
+        this.tested = new Subject.Image(tested);
+        this.base = base == null ? null : new Subject.Image(base);
+    }
+
+    Capabilities features() {
+        return features;
+    }
+
+    BitSet marks() {
+        return marks;
+    }
+
+    Subject.Image tested() {
+        return tested;
+    }
+
+    Subject.@Nullable Image base() {
+        return base;
+    }
+
+    /** Whether a third kernel, such as one with a part of the series, has a behaviour change too. */
+    public boolean shows(Vm.Image other, Change change) {
+        try (Subject subject = new Subject(new Subject.Image(other))) {
+            Behaviour seen =
+                    subject.repeat(change.example().from(), change.example().move(features));
+            return seen == null
+                    || !seen.value(change.difference().observable())
+                            .equals(change.difference().was());
+        }
+    }
+}

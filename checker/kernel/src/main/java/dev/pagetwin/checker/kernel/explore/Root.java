@@ -1,0 +1,170 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Range;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Where a search starts: one row of {@code roots.txt}.
+ *
+ * @param mmap maps the folio at page 0
+ * @param then what follows the writes: {@code swap-out}, {@code swap-in} or nothing
+ * @param windows the first pages of the places where the folio can be. mremap moves it to a later one.
+ */
+public record Root(String name, Call setup, Call mmap, String then, List<Integer> windows) {
+    /** The pages that stand for a folio where there are no large ones. */
+    private static final int SMALL_PAGES = 4;
+
+    /** Of a larger folio, only the observed pages are written and sent to swap. */
+    private static final int MAX_WHOLE = 128;
+
+    /** In microseconds. The I/O of a folio takes a fraction of it. */
+    private static final int IO_TIME = 3000;
+
+    /** Every row, whether or not this kernel has its features. */
+    public static List<Root> all(Capabilities kernel) {
+        return rows().map(line -> line.replace("CONT", "" + kernel.contOrder()).replace("PMD", "" + kernel.pmdOrder()))
+                .map(line -> parse(line.split("\\|", -1), kernel))
+                .toList();
+    }
+
+    public static List<String> names() {
+        return rows().map(line -> line.split("[ |]")[0]).toList();
+    }
+
+    private static Stream<String> rows() {
+        return Resource.text(Root.class, "roots.txt").lines().filter(line -> !line.startsWith("#"));
+    }
+
+    private static Root parse(String[] columns, Capabilities kernel) {
+        Call setup = Call.parse("setup " + columns[1]);
+        int huge = setup.get(Arg.HUGETLB);
+        int pages = huge == 0
+                ? Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER))
+                : huge == kernel.pmdOrder() || kernel.pageSize() > 4096 ? 1 : 2;
+        // The last window is misaligned.
+        List<Integer> windows = huge == 0 ? List.of(0, pages, 2 * pages + 1) : List.of(0, pages);
+        setup = setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages));
+        Call mmap = Call.parse("mmap " + columns[2]).with(Arg.LEN, pages);
+        // Older kernels have no tags in hugetlb pages.
+        boolean untagged = huge > 0 && kernel.lacks(setup, mmap) != null;
+        return new Root(columns[0].strip(), setup, untagged ? mmap.with(Arg.MTE, false) : mmap, columns[3], windows);
+    }
+
+    /** The pages of the folio. */
+    int size() {
+        return mmap.len();
+    }
+
+    /** Maps and writes the folio. Untagged pages get equal data, so that KSM can merge them. */
+    public Program program() {
+        List<Call> calls = new ArrayList<>(List.of(mmap));
+        Range folio = new Range(0, 0, size());
+        for (Range range : written(folio)) {
+            Call store = on(CallType.STORE, range).with(Arg.DATA, 1 + range.va() % 2);
+            calls.add(store.with(Arg.VARY, mmap.has(Arg.MTE) && range.len() > 1));
+            if (mmap.has(Arg.MTE)) {
+                calls.add(on(CallType.STG, range).with(Arg.TAG, 3).with(Arg.VARY, range.len() > 1));
+            }
+        }
+        calls.addAll(then.contains("swap-out") ? eviction(List.of(folio)) : List.of());
+        calls.addAll(then.contains("swap-in") ? List.of(on(CallType.READ, folio)) : List.of());
+        return new Program(setup, calls);
+    }
+
+    /** The windows in which a living process has a VMA; the first one if it has none. */
+    List<Range> windowsOf(Memory memory, int mm) {
+        List<Range> mapped = windows.stream()
+                .map(va -> new Range(mm, va, size()))
+                .filter(window -> mappedPages(memory, window) > 0)
+                .toList();
+        return mapped.isEmpty() ? List.of(new Range(mm, 0, size())) : mapped;
+    }
+
+    static long mappedPages(Memory memory, Range window) {
+        return IntStream.range(window.va(), window.end())
+                .filter(va -> memory.vma(window.mm(), va).mapped())
+                .count();
+    }
+
+    /** The calls that observe a state. With {@code all}, also VMAs and counters. */
+    List<Call> observation(Memory memory, boolean all) {
+        List<Call> calls = new ArrayList<>();
+        allWindows(memory).forEach(window -> calls.add(on(CallType.OBSERVE, window)));
+        if (all) {
+            List<Integer> alive = alive(memory);
+            calls.addAll(awaitIo(alive.get(0)));
+            alive.forEach(mm -> calls.add(by(CallType.OBSERVE, mm).with(Arg.VIEW, "process")));
+            calls.add(by(CallType.OBSERVE, alive.get(0)).with(Arg.VIEW, "system"));
+        }
+        return calls;
+    }
+
+    /** The calls that send pages to swap and read them back, which shows lost dirty bits and tags. */
+    List<Call> trip(Memory memory) {
+        List<Call> calls = eviction(allWindows(memory));
+        allWindows(memory).forEach(window -> samples(window).forEach(page -> calls.add(on(CallType.READ, page))));
+        return calls;
+    }
+
+    /** MADV_PAGEOUT leaves alone the pages that two processes map. */
+    private List<Call> eviction(List<Range> mapped) {
+        List<Call> calls = new ArrayList<>();
+        if (!setup.has(Arg.HUGETLB)) {
+            mapped.forEach(window -> written(window).forEach(range -> calls.add(on(CallType.PAGEOUT, range))));
+        }
+        // After asynchronous I/O a page stays in the swap cache.
+        if (setup.has(Arg.SLOW_IO)) {
+            calls.addAll(awaitIo(mapped.get(0).mm()));
+            calls.add(by(CallType.RECLAIM, mapped.get(0).mm()).with(Arg.LEN, size()));
+        }
+        return calls;
+    }
+
+    /** No call if the root's I/O is synchronous. */
+    List<Call> awaitIo(int mm) {
+        return setup.has(Arg.SLOW_IO) ? List.of(by(CallType.SLEEP, mm).with(Arg.WAIT, IO_TIME)) : List.of();
+    }
+
+    private List<Range> allWindows(Memory memory) {
+        return alive(memory).stream()
+                .flatMap(mm -> windowsOf(memory, mm).stream())
+                .toList();
+    }
+
+    static List<Integer> alive(Memory memory) {
+        return IntStream.range(0, Memory.PROCESSES)
+                .filter(memory::alive)
+                .boxed()
+                .toList();
+    }
+
+    private static List<Range> written(Range window) {
+        return window.len() <= MAX_WHOLE ? List.of(window) : samples(window);
+    }
+
+    static List<Range> samples(Range window) {
+        return PageState.samples(window.va(), window.len()).stream()
+                .distinct()
+                .map(va -> new Range(window.mm(), va, 1))
+                .toList();
+    }
+
+    private static Call by(CallType type, int mm) {
+        return Call.of(type).with(Arg.MM, mm);
+    }
+
+    private static Call on(CallType type, Range range) {
+        return by(type, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
+    }
+}

@@ -1,0 +1,235 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.explore.Transition.Metric;
+import dev.pagetwin.checker.kernel.explore.Transition.Result;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.triage.Judge;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Breadth-first searches of fake kernels. */
+class ExplorerTest {
+    private static final Capabilities FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+
+    private record Run(Exploration search, List<Bug> bugs) {
+        List<Change> changes() {
+            return search.behaviour().changes();
+        }
+
+        Bug blamed() {
+            assertThat(bugs).singleElement().matches(Bug::isNew);
+            return bugs.get(0);
+        }
+    }
+
+    /** {@code base} may be null. The patch has changed the code of some calls. */
+    private static Run explore(String patched, String base, int depth, int threads, CallType... changed) {
+        BitSet marks = new BitSet();
+        Stream.of(changed).forEach(type -> marks.set(FakeVm.firstInstruction(type)));
+        FakeKernel tested = FakeKernel.parse(patched);
+        FakeKernel unpatched = base == null ? null : FakeKernel.parse(base);
+        Runner runner = new Runner(tested);
+        Judge judge =
+                new Judge(runner, FEATURES, base == null ? null : new Runner(unpatched), marks, List.of(), Stop.NEVER);
+        Bugs bugs = new Bugs(judge, new Bugs.Listener() {}, List.of());
+        Explorer explorer = new Explorer(
+                new Kernels(FEATURES, marks, tested, unpatched),
+                new Explorer.Triage(runner, bugs),
+                new Quiet(),
+                threads);
+        return new Run(explorer.explore(Root.all(FEATURES).subList(0, 1), depth), bugs.all());
+    }
+
+    private static List<CallType> steps(Transition transition) {
+        return Stream.concat(transition.from().steps().stream(), Stream.of(transition.call()))
+                .map(Call::type)
+                .toList();
+    }
+
+    @Test
+    void aKernelDoesNotDifferFromItself() {
+        String kernel = "count 3 made_up on mlock";
+        Run run = explore(kernel, kernel, 1, 1);
+        assertThat(run.bugs()).isEmpty();
+        assertThat(run.search().transitions())
+                .hasSizeGreaterThan(200)
+                .allMatch(one -> one.differences().isEmpty());
+        assertThat(run.search().costs()).isEmpty();
+    }
+
+    @Test
+    void programsWithEqualPagesAndVmasAreOneState() {
+        List<State> states = explore("", null, 2, 2, CallType.MUNLOCK).search().expanded();
+        assertThat(states)
+                .extracting(state -> state.steps().toString())
+                .doesNotHaveDuplicates()
+                .contains("[]", "[madvise.pageout mm=A va=0 len=4]", "[madvise.pageout mm=A va=0]")
+                .contains("[mlock mm=A va=0 len=4 populate=yes]", "[vmsplice mm=A va=0]")
+                .noneMatch(steps -> steps.contains("store") || steps.contains("willneed"));
+    }
+
+    @Test
+    void theResultDoesNotDependOnTheThreads() {
+        String patched = "count made_up on fork, munmap; lost-data on vmsplice, munmap, read";
+        Run one = explore(patched, "", 2, 1, CallType.MUNMAP);
+        Run three = explore(patched, "", 2, 3, CallType.MUNMAP);
+        assertThat(one.changes()).isNotEmpty();
+        assertThat(one.blamed()).isEqualTo(three.blamed());
+        assertThat(one.search())
+                .usingRecursiveComparison()
+                .ignoringFields("statistics")
+                .isEqualTo(three.search());
+    }
+
+    @Test
+    void theTripToSwapShowsDataThatTheCallHasLost() {
+        Run run = explore("lost-data on madvise.cold, madvise.pageout, read", "", 1, 1, CallType.COLD);
+        assertThat(run.blamed().finding().program().calls())
+                .extracting(Call::type)
+                .endsWith(CallType.COLD, CallType.PAGEOUT, CallType.READ);
+        assertThat(run.search().depth()).isZero();
+    }
+
+    @Test
+    void aChangeIsShownByItsShortestProgram() {
+        Run run = explore("count 2 made_up on mlock, mremap dontunmap=yes", "", 2, 2, CallType.MREMAP);
+        assertThat(run.bugs()).isEmpty();
+        assertThat(run.changes()).singleElement().satisfies(change -> {
+            assertThat(steps(change.example())).containsExactly(CallType.MLOCK, CallType.MREMAP);
+            assertThat(change.difference()).hasToString("made_up in vmstat is +2, was 0");
+            assertThat(change.transitions()).allMatch(one -> one.call().has(Arg.DONTUNMAP));
+        });
+    }
+
+    @Test
+    void oneCauseIsOneChangeAndAResultComesFirst() {
+        Run run = explore("count one on mlock; count other on mlock; wrong-result on migrate via=mbind", "", 1, 1);
+        assertThat(run.changes())
+                .extracting(Change::signature)
+                .containsExactly(
+                        "behaviour change: result of migrate", "behaviour change: one in vmstat, other in vmstat");
+    }
+
+    @Test
+    void theBaseJudgesACallThatTheSpecificationLeavesOpen() {
+        Run run = explore("wrong-result on mmap beyond=yes", "", 1, 1, CallType.MMAP);
+        assertThat(run.bugs()).isEmpty();
+        assertThat(run.changes())
+                .singleElement()
+                .matches(change -> change.example().open());
+    }
+
+    @Test
+    void aDifferenceThatADisturbanceEndsIsNoChange() {
+        Run run = explore("undisturbed-count made_up on mlock", "", 1, 1, CallType.MLOCK);
+        assertThat(run.changes()).isEmpty();
+        assertThat(run.search().behaviour().timed()).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4000, 4001})
+    void aCallIsDearerAboveTenPercent(int instructions) {
+        List<CostChange> costs = explore("slow " + instructions + " on fork", "", 1, 1, CallType.FORK, CallType.MLOCK)
+                .search()
+                .costs();
+        assertThat(costs)
+                .extracting(CostChange::type, CostChange::metric, CostChange::dearer)
+                .isEqualTo(instructions > 4000 ? List.of(tuple(CallType.FORK, Metric.INSTRUCTIONS, true)) : List.of());
+    }
+
+    @Test
+    void aCrashOfTheBaseIsCountedAndNotExpanded() {
+        String kernel = "warning made_up on mlock";
+        Run run = explore(kernel, kernel, 2, 2, CallType.MUNLOCK);
+        assertThat(run.bugs()).singleElement().matches(Bug::known);
+        assertThat(run.search().count(Result.FAILED_PRIVATELY)).isPositive();
+        assertThat(run.search().depth()).isEqualTo(2);
+        assertThat(run.search().expanded())
+                .noneMatch(state -> state.steps().toString().contains("mlock"));
+    }
+
+    @Test
+    void aCrashThatThePatchFixesStaysPrivateAndIsNoChange() {
+        Run run = explore("", "warning made_up on mlock", 1, 1, CallType.MLOCK);
+        assertThat(run.search().ofBase())
+                .extracting(one -> one.failure().title())
+                .containsExactly("WARNING in made_up");
+        assertThat(run.search().count(Result.FAILED_PRIVATELY)).isPositive();
+        assertThat(run.changes()).isEmpty();
+    }
+
+    @Test
+    void eachAllocationOfACallThatRanThePatchFails() {
+        Run run = explore("leak pages on mprotect fail-nth=3", "", 1, 1, CallType.MPROTECT);
+        assertThat(run.blamed().finding().program().toString()).contains("fail-nth=3");
+        assertThat(run.search().count(Result.MISSED_PATCH)).isPositive();
+    }
+
+    @Test
+    void theRootsCoverEveryDeviceAndTheirCallsTheTable() {
+        List<Root> roots = Root.all(FEATURES);
+        assertThat(roots.stream().map(root -> root.setup().get(Arg.SWAP)).distinct())
+                .hasSameSizeAs(Arg.SWAP.words());
+        assertThat(roots).allMatch(root -> root.program().equals(root.program().defined()));
+        Set<CallType> made = roots.stream()
+                .flatMap(root -> Stream.of("pin", "uffd.register", "fork child=B")
+                        .map(call -> new State(root, root.program(), 0, List.of(), null, null)
+                                .then(List.of(Call.parse(call))))
+                        .flatMap(path -> new Alphabet(FEATURES, root, path).all().stream()))
+                .map(Call::type)
+                .collect(Collectors.toSet());
+        assertThat(CallTable.rows())
+                .extracting(CallRow::type)
+                .filteredOn(type -> !made.contains(type))
+                .containsExactly(CallType.SETUP, CallType.MUNMAP_ALL, CallType.MREMAP_FAR, CallType.OBSERVE);
+    }
+
+    @Test
+    void aRootThatTheKernelLacksIsNamed() {
+        Capabilities kernel = FEATURES.without(Feature.BRD, "none");
+        Explorer explorer = new Explorer(
+                new Kernels(kernel, new BitSet(), FakeKernel.CORRECT, null),
+                new Explorer.Triage(new Runner(FakeKernel.CORRECT), new Bugs(null, null, List.of())),
+                new Quiet(),
+                1);
+        List<Root> onBrd = Root.all(kernel).stream()
+                .filter(root -> root.name().equals("mthp"))
+                .toList();
+        assertThat(explorer.explore(onBrd, 1).skippedRoots()).containsExactly(Map.entry("mthp", "needs swap on brd"));
+    }
+
+    private static final class Quiet implements Explorer.Monitor {
+        @Override
+        public boolean requested() {
+            return false;
+        }
+
+        @Override
+        public void stage(double share) {}
+
+        @Override
+        public void progress(String doing, long done, long all) {}
+    }
+}

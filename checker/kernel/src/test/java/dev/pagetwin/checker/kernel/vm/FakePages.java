@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.kernel.vm;
+
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Memory;
+import java.util.Arrays;
+import java.util.stream.LongStream;
+
+/** The pagemap of a {@link FakeVm}: a page is absent, present or in swap. */
+final class FakePages {
+    private static final long PRESENT = 1L << 63;
+    private static final long SWAPPED = 1L << 62;
+
+    private final long[][] entries;
+
+    FakePages(Call setup) {
+        entries = new long[Memory.PROCESSES][setup.get(Arg.PAGES)];
+    }
+
+    void make(Call call) {
+        long[] own = entries[call.mm()];
+        int end = Math.min(own.length, call.range().end());
+        switch (call.type()) {
+            case READ, LOAD, STORE, STG -> Arrays.fill(own, call.va(), end, PRESENT);
+            case MMAP, MUNMAP, DONTNEED -> Arrays.fill(own, call.va(), end, 0);
+            case PAGEOUT -> Arrays.setAll(own, va -> va >= call.va() && va < end && own[va] != 0 ? SWAPPED : own[va]);
+            case FORK -> entries[call.get(Arg.CHILD)] = own.clone();
+            default -> {}
+        }
+    }
+
+    /** The words of {@code struct page_state} for each page that a call observes. */
+    long[] observed(Call call) {
+        return PageState.samples(call.va(), call.len()).stream()
+                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], 0, 0, 0, 0))
+                .toArray();
+    }
+}
