@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A program, what the guest reported, and the specification's judgement.
  *
  * @param judged the number of calls that were judged
- * @param failures at most one of a call, and then a late crash or a leak for each gauge that grew
+ * @param failures at most one of a call, and then a crash or a leak for each gauge that grew
  * @param abandoned why the rest was not judged although nothing failed, or null
  */
 public record Outcome(

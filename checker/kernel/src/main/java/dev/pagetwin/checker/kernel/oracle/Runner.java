@@ -211,9 +211,12 @@ public final class Runner implements AutoCloseable {
         Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0);
         // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
         boolean located = earlier != null && trace.completion(earlier.call()) != null;
-        return crash == null
-                ? outcome
-                : outcome.failing(earlier != null && located ? earlier.followedBy(crash) : crash);
+        if (crash == null) {
+            return outcome;
+        }
+        return earlier != null && located
+                ? outcome.failing(earlier.followedBy(crash)).alsoFailing(List.of(crash))
+                : outcome.failing(crash);
     }
 
     /** Runs a program from the initial state, with every oracle but that for leaks. */

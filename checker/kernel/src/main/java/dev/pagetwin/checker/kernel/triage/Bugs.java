@@ -78,6 +78,10 @@ public final class Bugs {
                 Bug next = add(new Finding(before, outcome.program(), failure));
                 bug = next == null ? bug : next;
             }
+            if (failure.crashed()) {
+                // A crash that follows a wrong value was judged with it.
+                break;
+            }
         }
         return bug;
     }

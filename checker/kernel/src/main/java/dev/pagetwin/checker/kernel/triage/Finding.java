@@ -55,6 +55,18 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return failure.call() == 0 || failure.crashed() ? this : with(Slice.through(program, failure.call()));
     }
 
+    /** The crash that follows this wrong value, if a kernel has it and its base has only the value. Else null. */
+    @Nullable
+    Finding crashOnlyOn(Runner tested, Runner base) {
+        boolean followed = failure.crashed() && failure.source() != Failure.Source.CRASH;
+        Finding same = followed ? in(base.run(earlier, program, false)) : null;
+        if (same == null || same.failure.crashed()) {
+            return null;
+        }
+        List<Failure> all = tested.run(earlier, program, false).failures();
+        return all.size() < 2 ? null : new Finding(earlier, program, all.get(1));
+    }
+
     /** To try whether the program fails without the earlier ones. */
     Finding alone() {
         return new Finding(program, failure);

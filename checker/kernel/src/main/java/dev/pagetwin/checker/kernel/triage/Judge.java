@@ -96,6 +96,10 @@ public final class Judge {
         if (failsAlike(unpatched, found)) {
             return known(found, Rule.SAME_ON_BASE);
         }
+        Finding crash = found.crashOnlyOn(tested, unpatched);
+        if (crash != null) {
+            return judge(crash, shrink);
+        }
         if (!shrink) {
             return compare(unpatched, found);
         }

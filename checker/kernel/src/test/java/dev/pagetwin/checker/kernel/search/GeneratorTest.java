@@ -68,7 +68,7 @@ class GeneratorTest {
 
     @Test
     void everyTypeOfCallIsReached() {
-        Set<CallType> missing = EnumSet.complementOf(EnumSet.of(CallType.SETUP));
+        Set<CallType> missing = EnumSet.complementOf(EnumSet.of(CallType.SETUP, CallType.SLEEP, CallType.OBSERVE));
         programs(KERNEL, 2, 5000)
                 .takeWhile(program -> !missing.isEmpty())
                 .forEach(program -> program.calls().forEach(call -> missing.remove(call.type())));

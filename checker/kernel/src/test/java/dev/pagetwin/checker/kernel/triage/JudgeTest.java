@@ -101,7 +101,7 @@ class JudgeTest {
             the base leaks another    | leak pages on mlock                               | leak pins on mlock
             the base fails later      | wrong-result on munlock; wrong-result on munmap   | wrong-result on munmap
             the base crashes later    | lost-data on load; panic f on munmap              | panic f on munmap
-            only the patch crashes    | wrong-result on mlock; panic g on mlock, munlock  | wrong-result on mlock
+            only the patch crashes    | wrong-result on mlock; panic g on munlock         | wrong-result on mlock
             the base lacks the call   | warning f on madvise.guard-install                | wrong-result on madvise.guard-install
             its setting was not asked | warning f on mlock                                | warning f on setup zswap=yes, mlock
             """)
@@ -155,6 +155,14 @@ class JudgeTest {
         String base = "leak " + amount + " committed memory on setup zswap=yes, mmap";
         assertThat(judgement(base + "; leak 4 committed memory on mmap, mlock", base, "leaked committed memory"))
                 .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aWrongValueOfTheBaseDoesNotExcuseACrashAfterIt() {
+        String base = "wrong-result on mlock";
+        Judgement judgement = judgement(base + "; panic g on mlock, munlock", base);
+        assertThat(reason(judgement)).isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+        assertThat(judgement.finding().failure().title()).isEqualTo("oops in g");
     }
 
     @Test
