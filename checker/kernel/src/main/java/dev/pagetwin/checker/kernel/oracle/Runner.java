@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -175,7 +176,7 @@ public final class Runner implements AutoCloseable {
      * @param earlier a program after which the kernel settles first, or null
      */
     public boolean pauseAfter(@Nullable Program earlier, Program program) {
-        if (earlier == null && program.equals(paused)) {
+        if (earlier == null && Objects.equals(program, paused)) {
             vm().restore();
             return true;
         }
@@ -296,7 +297,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Runs programs from the initial state, and returns those after which one of these gauges rose or the kernel crashed. */
-    public List<Program> suspects(List<Program> programs, Set<String> gauges) {
+    public List<Program> suspects(List<Program> programs, Set<? extends String> gauges) {
         List<Program> suspects = new ArrayList<>();
         Usage before = reference(undoing(programs.get(0).setup()));
         reset(programs.get(0).setup());

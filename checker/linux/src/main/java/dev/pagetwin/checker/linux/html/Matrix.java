@@ -51,7 +51,7 @@ final class Matrix {
     static JsonObject of(Exploration search) {
         Matrix matrix = new Matrix(search);
         JsonArray roots = Json.array(search.roots(), root -> matrix.root(root, search.expanded()));
-        return Json.object("roots", roots, "texts", Json.strings(matrix.texts.keySet()));
+        return Json.object("roots", roots, "texts", Json.strings(new ArrayList<String>(matrix.texts.keySet())));
     }
 
     private JsonObject root(Root root, List<State> states) {
