@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.observe;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +122,14 @@ public record Gauge(String name, List<Term> terms) {
     /** The stacks of many children take new vmalloc space, whose page tables newer kernels count too. */
     public boolean exactFor(Program program) {
         return !program.uses(Arg.COUNT) || !name.equals(PAGE_TABLES) && !name.equals(UNACCOUNTED);
+    }
+
+    /**
+     * Whether a gauge counts anything of a program's. If kernel memory is charged, each new slab of any cache takes a
+     * kmalloc object for its cgroup pointers, and keeps it for as long as the slab is cached.
+     */
+    public static boolean countsWith(String gauge, Call setup) {
+        return !setup.has(Arg.KMEM) || !gauge.startsWith("kmalloc-");
     }
 
     /** Such as {@code 4 kB more committed memory}. {@code pageSize} is in bytes. */

@@ -327,6 +327,7 @@ public final class Runner implements AutoCloseable {
         boolean stateKept = references.containsKey(plain);
         Usage growth = reading.usage().since(reference(plain));
         Map<String, Long> least = growth.gauges();
+        least.keySet().removeIf(gauge -> !Gauge.countsWith(gauge, last));
         int done = 1;
         for (int n = 2; n <= readings && least.keySet().stream().anyMatch(doubted); n++) {
             if (n == 2) {

@@ -166,6 +166,16 @@ class JudgeTest {
     }
 
     @Test
+    void kmallocObjectsAreNotCountedWhileSlabsAreCharged() {
+        Runner runner = runner("leak kmalloc-128 objects on mlock; leak anon_vma objects on mlock");
+        assertThat(runner.check(PROGRAM).failures()).hasSize(2);
+        assertThat(runner.check(new Program(PROGRAM.setup().with(Arg.KMEM, true), PROGRAM.calls()))
+                        .failures())
+                .extracting(Failure::title)
+                .containsExactly("leaked anon_vma objects");
+    }
+
+    @Test
     void aShiftedLeakHasAsManyErrorPaths() {
         String base = "leak pages on munmap fail-nth=1; leak pages on munmap fail-nth=4";
         assertThat(rule(judgement(base + "; shift 2", base))).isEqualTo(Rule.OTHER_TIMING);
