@@ -297,12 +297,16 @@ def cpu_seconds():
 
 def trial(tree, name, case, directory):
     root = pathlib.Path(__file__).resolve().parents[2]
+    # replay writes its reports to the current directory, so each case runs in its own.
+    tree, directory = tree.resolve(), directory.resolve()
     directory.mkdir(parents=True, exist_ok=True)
     patch, stdin = write_input(name, case.form, list(diffs(tree, case.patches)), directory)
-    command = shlex.split(os.environ.get('PAGETWIN', '')) or [root / 'checker/pagetwin']
+    command = [os.path.abspath(word) if os.path.exists(word) else word for word in shlex.split(os.environ.get('PAGETWIN', ''))]
+    command = command or [root / 'checker/pagetwin']
     kernels = ['--linux', tree, '--patch', patch, *case.options]
     if os.environ.get('PREBUILD'):
-        subprocess.run([*command, 'replay', *kernels, root / 'counterexamples/mte/unuse-forgets-restore.cex'], input=stdin, capture_output=True, check=False)
+        subprocess.run([*command, 'replay', *kernels, root / 'counterexamples/mte/unuse-forgets-restore.cex'], input=stdin, capture_output=True,
+                       cwd=directory, check=False)
     command += [case.command, *kernels]
     if case.command == 'replay':
         command += [root / 'counterexamples']
@@ -310,7 +314,7 @@ def trial(tree, name, case, directory):
         command += ['--out', directory, '--sarif', directory / 'sarif'] + (['--fail-fast'] if case.code == 1 and case.command == 'check' else [])
     start = cpu_seconds()
     with open(directory / 'output', 'wb') as log:
-        code = subprocess.run(command, input=stdin, stdout=log, stderr=log, check=False).returncode
+        code = subprocess.run(command, input=stdin, stdout=log, stderr=log, cwd=directory, check=False).returncode
     output = (directory / 'output').read_text(errors='replace')
     right = code == case.code and re.search(case.says, ' '.join(output.split()))
     result = 'ok' if right else f'WRONG: expected exit {case.code} and "{case.says}"'
