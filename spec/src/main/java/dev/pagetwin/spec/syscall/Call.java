@@ -96,20 +96,6 @@ public final class Call {
         return call;
     }
 
-    /**
-     * This call with every combination of values of its flags and other named choices, defined or not. Numbers,
-     * processes and {@link Arg#COMMON} stay as they are.
-     */
-    public Stream<Call> variants() {
-        Stream<Call> variants = Stream.of(this);
-        for (Arg arg : type.args()) {
-            if (!arg.words().isEmpty() && !Arg.COMMON.contains(arg) && arg != Arg.CHILD) {
-                variants = variants.flatMap(call -> arg.words().stream().map(word -> call.with(arg, word)));
-            }
-        }
-        return variants;
-    }
-
     public int mm() {
         return get(Arg.MM);
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.kernel.calls.CallRow.Condition;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
@@ -81,12 +80,5 @@ class CallTableTest {
         assertThat(weight.in(Set.of(Condition.UNCHECKED, Condition.FILES))).isEqualTo(6);
         assertThat(weight.in(Set.of(Condition.FILES))).isEqualTo(2);
         assertThat(weight.in(Set.of(Condition.UNCHECKED))).isZero();
-    }
-
-    @Test
-    void variantsCombineTheNamedChoices() {
-        assertThat(Call.parse("mprotect mm=B va=2").variants().map(Call::toString))
-                .hasSize(6)
-                .contains("mprotect mm=B va=2", "mprotect mm=B va=2 prot=none mte=yes");
     }
 }
