@@ -35,9 +35,11 @@ enum {
 };
 enum {
 	X0,
-	FP,
+	FP = 29,
 	LR,
-	PC,
+	ZERO_REGISTER,
+	PC = ZERO_REGISTER,
+	PSTATE,
 	TTBR0,
 	TTBR1,
 	TCR,
@@ -118,23 +120,25 @@ static void receive(void *to, size_t size)
 
 static void find_registers(void)
 {
-	static const char *const names[] = { "x0",        "x29",       "x30",    "pc",
-		                             "TTBR0_EL1", "TTBR1_EL1", "TCR_EL1" };
+	static const char *const names[] = { "pc", "cpsr", "TTBR0_EL1", "TTBR1_EL1", "TCR_EL1" };
 	struct array *all = qemu_plugin_get_registers();
-	int found = 0;
+	u64 found = 0;
 
 	for (unsigned int i = 0; i < all->length; i++) {
 		struct register_descriptor *one =
 			(void *)(all->data + i * g_array_get_element_size(all));
 
 		for (int which = 0; which < REGISTERS; which++) {
-			if (!strcmp(one->name, names[which])) {
+			char general[8];
+
+			snprintf(general, sizeof(general), "x%d", which);
+			if (!strcmp(one->name, which < PC ? general : names[which - PC])) {
 				registers[which] = one->handle;
-				found |= 1 << which;
+				found |= 1UL << which;
 			}
 		}
 	}
-	if (found != (1 << REGISTERS) - 1)
+	if (found != (1UL << REGISTERS) - 1)
 		fail("this QEMU does not show the system registers");
 }
 
@@ -146,7 +150,7 @@ static u64 read_register(int which)
 		find_registers();
 	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
 	qemu_plugin_read_register(registers[which], bytes);
-	return *(u64 *)bytes->data;
+	return which == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
 }
 
 /* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. */
@@ -440,11 +444,16 @@ static void on_stall(unsigned int cpu, void *unused)
 		stop_guest(cpu, MESSAGE_STALL, stack, depth * sizeof(*stack));
 }
 
+static int is_marked(u32 instruction)
+{
+	return marks[instruction % TEXT_INSTRUCTIONS / 8] >> instruction % 8 & 1;
+}
+
 /* The first marked instruction of a block, or 0. */
 static u32 mark_in(const struct block *block)
 {
 	for (u32 i = block->first; i < block->first + block->count; i++) {
-		if (marks[i % TEXT_INSTRUCTIONS / 8] >> i % 8 & 1)
+		if (is_marked(i))
 			return i;
 	}
 	return 0;
@@ -566,6 +575,47 @@ static struct block *record_of(u32 first, u32 count)
 	return table[slot];
 }
 
+static int tests_flags(u32 instruction)
+{
+	return (instruction & 0xff000010) == 0x54000000;
+}
+
+/* CBZ, CBNZ, TBZ and TBNZ. */
+static int tests_register(u32 instruction)
+{
+	return (instruction & 0x7c000000) == 0x34000000;
+}
+
+static int condition_holds(int condition)
+{
+	u32 flags = read_register(PSTATE) >> 28;
+	int n = flags >> 3, z = flags >> 2 & 1, c = flags >> 1 & 1, v = flags & 1;
+	int holds[] = { z, c, n, v, c && !z, n == v, n == v && !z, 1 };
+
+	return holds[condition / 2] ^ (condition & 1);
+}
+
+static int is_taken(u32 branch)
+{
+	int wide = branch >> 31, one_bit = branch >> 25 & 1, unless_zero = branch >> 24 & 1;
+	u64 tested = one_bit ? 1UL << (32 * wide + (branch >> 19 & 31)) : wide ? ~0UL : ~0U;
+
+	if (tests_flags(branch))
+		return condition_holds(branch & 15);
+	return ((branch & 31) != ZERO_REGISTER && read_register(branch & 31) & tested) ==
+	       unless_zero;
+}
+
+/* The outcome is reported like a block. data is the branch, above its number. */
+static void on_marked_branch(unsigned int cpu, void *data)
+{
+	struct block *outcome =
+		record_of((u64)data, is_taken((u64)data >> 32) ? BRANCH_TAKEN : BRANCH_NOT_TAKEN);
+
+	if (!counters->ran[outcome - blocks])
+		on_first_run(cpu, outcome);
+}
+
 static void on_translate(void *block, void *unused)
 {
 	u64 address = qemu_plugin_tb_vaddr(block);
@@ -590,6 +640,11 @@ static void on_translate(void *block, void *unused)
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, on_counted, NO_REGISTERS,
 				is_tlbi(word) ? &cost.invalidations : &cost.interrupts);
+		if (record && is_marked(record->first + i) &&
+		    (tests_flags(word) || tests_register(word)))
+			qemu_plugin_register_vcpu_insn_exec_cb(
+				instruction, on_marked_branch, READS_REGISTERS,
+				(void *)((u64)word << 32 | (record->first + i)));
 		if (word == (record ? HVC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,

@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
                 + "specification. A failure is shrunk and written as a counterexample (.cex) file. Select "
                 + "the target with --design, --source, --linux or --kernel; the default is the reference "
                 + "implementation. The committed counterexamples are replayed first. Designs and C files may "
-                + "run past --for to complete coverage.",
+                + "run past --for to complete coverage. With --linux, a breadth-first search comes before the "
+                + "random one, and reports how the patch changes behaviour and costs.",
         footer = {
             "",
             "Examples:",

@@ -57,9 +57,6 @@ final class ExploreCommand extends Command {
             description = "For a kernel: start only from this kind of memory, such as shmem. Repeatable.")
     private List<String> roots = new ArrayList<>();
 
-    @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
-    private boolean noFunctionalChange;
-
     @Option(names = "--verbose", description = "For a kernel: print the whole summary and every change.")
     private boolean verbose;
 
@@ -104,9 +101,6 @@ final class ExploreCommand extends Command {
     @Override
     public Integer call() {
         target.validate(this, "--preset", "--bug", "--spec-only", "--symmetry");
-        if (target.design().tree() == null) {
-            reject("unless --linux builds a kernel", "--no-functional-change");
-        }
         if (target.wholeKernel()) {
             return exploreKernel();
         }
@@ -129,26 +123,15 @@ final class ExploreCommand extends Command {
     }
 
     private int exploreKernel() {
-        reject(
-                "on a kernel",
-                "--memory",
-                "--checkpoint",
-                "--every",
-                "--resume",
-                "--engine",
-                "--master",
-                "--shards",
-                "--conf");
-        ExploreRequest request =
-                new ExploreRequest(depth == Question.ANY ? KERNEL_DEPTH : depth, roots, noFunctionalChange);
-        RandomCheck.Settings settings = new RandomCheck.Settings(List.of(), null, null, verbose, false, null);
-        return reports.run(
-                this,
-                Budget.DEFAULT,
-                0,
-                search.threads(),
-                out,
-                context -> target.openKernel(this, context, settings, null).explore(request, context));
+        reject("on a kernel", "--memory", "--every", "--shards");
+        ExploreRequest request = new ExploreRequest(depth == Question.ANY ? KERNEL_DEPTH : depth, roots);
+        RandomCheck.Settings settings =
+                new RandomCheck.Settings(List.of(), null, search.journal(), verbose, false, null);
+        return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {
+            try (@Nullable Cluster cluster = engine.connect()) {
+                return target.openKernel(this, context, settings, cluster).explore(request, context);
+            }
+        });
     }
 
     private void checkWords(@Nullable SeededBug wanted) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.run.Explorer;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +39,7 @@ final class SearchOptions {
             names = "--checkpoint",
             paramLabel = "DIR",
             description = "Save checkpoints to DIR. With --engine spark, all workers must reach it, and it lasts "
-                    + "only for the search.")
+                    + "only for the search, unless that is of a kernel.")
     private @Nullable String checkpoint;
 
     @Option(
@@ -58,6 +59,30 @@ final class SearchOptions {
     @Nullable
     Integer threads() {
         return workers;
+    }
+
+    /** Where the search of a kernel keeps each result, or null. Throws {@link BadInput} if it cannot. */
+    @Nullable
+    Path journal() {
+        Path saved = resume;
+        String fresh = checkpoint;
+        if (saved != null) {
+            checkResume(saved);
+        }
+        Path directory = fresh == null ? saved : Path.of(fresh);
+        if (directory != null) {
+            Output.checkWritable(directory);
+        }
+        return directory;
+    }
+
+    private void checkResume(Path directory) {
+        if (checkpoint != null) {
+            throw new BadInput("--resume: found --checkpoint too, expected one of them");
+        }
+        if (!Files.isDirectory(directory)) {
+            throw new BadInput("--resume " + directory + ": found no directory, expected one with a checkpoint");
+        }
     }
 
     private int workers() {
@@ -83,8 +108,8 @@ final class SearchOptions {
     }
 
     private Options options(String directory) {
-        if (checkpoint != null && resume != null) {
-            throw new BadInput("--resume: found --checkpoint too, expected one of them");
+        if (resume != null) {
+            checkResume(resume);
         }
         Options options = Options.defaults().withWorkers(workers());
         Long bytes = memory;
@@ -104,9 +129,6 @@ final class SearchOptions {
             return options;
         }
         Path from = resume.resolve(directory);
-        if (!Files.isDirectory(resume)) {
-            throw new BadInput("--resume " + resume + ": found no directory, expected one with a checkpoint");
-        }
         // Of several presets, those that were not begun have no directory yet.
         return directory.isEmpty() || Files.isDirectory(from) ? options.withResume(from) : options.withCheckpoint(from);
     }

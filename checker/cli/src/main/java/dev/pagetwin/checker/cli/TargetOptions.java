@@ -66,6 +66,9 @@ final class TargetOptions {
         if (!(command instanceof CheckCommand)) {
             command.reject("outside check", "--fail-fast");
         }
+        if (!(command instanceof CheckCommand || command instanceof ExploreCommand)) {
+            command.reject("outside check and explore", "--no-functional-change");
+        }
     }
 
     Target open(Command command, RunContext context, RandomCheck.Settings settings, @Nullable Explorer exhaustive) {

@@ -62,15 +62,23 @@ class CheckLinuxTest {
 
     private Ran check(String... patches) {
         Output.write(directory.resolve("series.mbox"), String.join("", patches));
+        return checkAgain("--seed=1", "--threads=1");
+    }
+
+    private Ran checkAgain(Object... options) {
+        Stream<String> usual = Stream.of("--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=4000");
         return linux.run(
-                directory,
-                "check",
-                "--patch=series.mbox",
-                "--counterexamples=old",
-                "--out=new",
-                "--steps=3000",
-                "--seed=1",
-                "--threads=1");
+                directory, "check", Stream.concat(usual, Stream.of(options)).toArray());
+    }
+
+    @Test
+    void theVerdictRepeatsAndHasTheBehaviourChanges() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", seed("count forks on fork")));
+        Ran first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
+        assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
+        assertThat(first.words()).contains("forks in vmstat is +1, was 0");
+        assertThat(checkAgain("--threads=3", "--no-functional-change", "--append=new"))
+                .isEqualTo(first);
     }
 
     private List<Path> written() {
@@ -85,8 +93,9 @@ class CheckLinuxTest {
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
-                .contains("known WARNING in old_bug (same-on-base)")
-                .endsWith("PASS: no new failure; 1 of 1 changed line ran");
+                .contains("known WARNING in old_bug (same-on-base)", "1 of 1 changed line ran")
+                .containsPattern("PASS: some calls in 19 states at depth 1; \\d+ transitions ran the patch; no "
+                        + "behaviour change in the \\d+ transitions compared$");
     }
 
     @Test
@@ -145,6 +154,21 @@ class CheckLinuxTest {
         Output.write(directory.resolve("intended"), "behaviour change: forks in vmstat\n");
         assertThat(explore("--no-functional-change", "--baseline=intended").code())
                 .isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void aFailureThatTheBaselineAcceptsDoesNotEndTheSearch() {
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch("mm: warn", "mmap", seed("warning intended on mmap map=shared")));
+        Ran failed = explore("--json");
+        assertThat(failed.code()).as("%s", failed).isEqualTo(ExitCode.FAIL);
+        Output.write(
+                directory.resolve("intended"),
+                failed.out().replaceFirst("(?s).*\"signature\": \"(WARNING[^\"]*).*", "$1\n"));
+        Ran accepted = explore("--baseline=intended", "--json");
+        assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
+        assertThat(accepted.words()).contains("\"finished\": 1");
     }
 
     @Test

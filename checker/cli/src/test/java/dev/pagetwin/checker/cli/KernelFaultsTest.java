@@ -270,7 +270,8 @@ class KernelFaultsTest {
     void theCorpusIsImportedUnlessASeedIsGiven() throws IOException {
         Path file = cache.resolve("corpus/4k.txt");
         Output.write(file, "setup; mmap\ndamaged\n");
-        assertThat(check("none", "--seed=1", "--verbose").words()).contains("the cache is not used (--seed)");
+        assertThat(check("none", "--seed=1", "--verbose").words())
+                .contains("the cache is not used, since the seed is fixed");
         assertThat(file).hasContent("setup; mmap\ndamaged");
 
         Ran ran = check("none", "--verbose");

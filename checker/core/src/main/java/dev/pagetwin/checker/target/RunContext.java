@@ -29,6 +29,10 @@ public record RunContext(
         return new RunContext(budget, seed, threads, out, other, stop, baseline, errors);
     }
 
+    public RunContext withSeed(long other) {
+        return new RunContext(budget, other, threads, out, progress, stop, baseline, errors);
+    }
+
     /** Runs an action that writes a file, and returns whether it succeeded. A full disk must not lose the results. */
     public boolean tryWrite(Runnable writer) {
         try {

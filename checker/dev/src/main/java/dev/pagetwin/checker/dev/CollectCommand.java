@@ -44,7 +44,7 @@ final class CollectCommand extends KernelBenchmark {
                     for (int threads = 1; threads <= 2; threads++) {
                         Campaign campaign =
                                 new Campaign(seeded, features, seed + threads, baseline(features), null, true);
-                        for (Finding raw : search(campaign, start, new Search.Threads(threads, vms, null))) {
+                        for (Finding raw : search(campaign, start, new Search.Threads(threads, threads, vms, null))) {
                             report(number, threads, features, shortened(vms, features, raw), clean);
                         }
                     }

@@ -9,8 +9,9 @@ public final class SeedOptions {
             names = "--seed",
             paramLabel = "N",
             converter = Converters.Seed.class,
-            description = "Random seed. Default: 0. On a whole kernel the default is a new seed and the cached corpus; "
-                    + "with --seed the corpus starts empty.")
+            description =
+                    "Random seed. Default: 0. With --linux the base decides it. With --kernel, or --linux and --for or --resume, "
+                            + "the default is a new seed and the cached corpus; with --seed the corpus starts empty.")
     private @Nullable Long seed;
 
     public long seed() {

@@ -3,7 +3,10 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.dev.Dev;
+import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
+import dev.pagetwin.checker.kernel.fetch.KernelCache;
+import dev.pagetwin.checker.kernel.vm.FakeVmServer;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,6 +148,24 @@ class SparkCommandsTest {
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
                                 .toArray()))
                 .isEqualTo(here);
+    }
+
+    @Test
+    void aKernelHasTheSameStates() throws IOException {
+        FakeCache.fill(temp);
+        Path kernel = KernelCache.at(temp).directoryOf("6.12");
+        Files.writeString(kernel.resolve("Image"), "lost-data on fork, exit, read");
+        Checksums.record(kernel);
+        List<String> explore =
+                List.of("explore", "--kernel=6.12", "--no-sandbox", "--root=anon", "--cache=" + temp, "--out=" + temp);
+        FakeVmServer server = new FakeVmServer(temp);
+        try (server) {
+            Ran here = Dev.run(explore.toArray());
+            assertThat(here.out()).contains("to depth 2", "FAIL: lost data");
+            assertThat(Dev.run(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
+                            .toArray()))
+                    .isEqualTo(here);
+        }
     }
 
     @Test

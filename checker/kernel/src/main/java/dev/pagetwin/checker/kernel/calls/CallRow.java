@@ -57,6 +57,8 @@ public record CallRow(
         NO_INJECTION,
         /** No page state shows its effect, so breadth-first search remembers that it was made. */
         UNOBSERVABLE,
+        /** It works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
+        MACHINE_WIDE,
         READS_DATA,
         READS_TAGS
     }

@@ -1,18 +1,28 @@
 package dev.pagetwin.checker.kernel.campaign;
 
+import dev.pagetwin.checker.kernel.explore.Engine;
+import dev.pagetwin.checker.kernel.explore.Expansion;
+import dev.pagetwin.checker.kernel.explore.Job;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Runs each session as a job of a cluster. A session is a function of its task, so a lost one just runs again. */
+/** Runs the work of a search on a cluster. Each part is a function of its input, so a lost one just runs again. */
 public final class ClusterEngine implements Search.Engine {
+    /** A worker boots its guests once for so many states. */
+    private static final int STATES_PER_BATCH = 32;
+
     private final Cluster cluster;
     private final int width;
     private final KernelCache cache;
@@ -34,15 +44,10 @@ public final class ClusterEngine implements Search.Engine {
 
     @Override
     public List<Search.Result> run(Campaign campaign, List<Search.Task> tasks, Search.Monitor monitor) {
-        share(campaign.vm());
-        VmConfig base = campaign.base();
-        if (base != null) {
-            share(base);
-        }
+        Shipment shipment = ship(campaign);
         try (Cluster.Callback driver = cluster.callback(new RemoteMonitor.Receiver(monitor))) {
             List<SessionJob> jobs = tasks.stream()
-                    .map(task -> new SessionJob.Input(campaign, task, SessionJob.PROCESS, cache.root(), mirror))
-                    .map(input -> new SessionJob(Codec.encode(input), files, driver))
+                    .map(task -> new SessionJob(shipment, Codec.encode(task), driver))
                     .toList();
             return cluster.run(jobs).stream().map(SessionJob::result).toList();
         } catch (IOException e) {
@@ -52,9 +57,50 @@ public final class ClusterEngine implements Search.Engine {
         }
     }
 
-    private void share(VmConfig vm) {
-        for (Path file : List.of(vm.image(), vm.initramfs())) {
-            files.computeIfAbsent(file.toString(), name -> cluster.share(CheckpointFile.bytes(file)));
+    /** The engine for a breadth-first search. */
+    public Engine expanding(Campaign campaign, Stop stop) {
+        Shipment shipment = ship(campaign);
+        return jobs -> new Engine.Results() {
+            private final Deque<Expansion> ready = new ArrayDeque<>();
+            private int sent;
+
+            @Override
+            public Expansion next() {
+                if (ready.isEmpty()) {
+                    List<Job> some = jobs.subList(sent, Math.min(jobs.size(), sent + width * STATES_PER_BATCH));
+                    ready.addAll(expand(shipment, some, stop));
+                    sent += some.size();
+                }
+                return ready.remove();
+            }
+        };
+    }
+
+    /** The jobs are dealt out in turn, since neighbours are equally slow. */
+    private List<Expansion> expand(Shipment shipment, List<Job> jobs, Stop stop) {
+        int batches = Math.min(width, jobs.size());
+        try (Cluster.Callback driver = cluster.callback(any -> String.valueOf(stop.requested()))) {
+            List<ExpansionJob> dealt = IntStream.range(0, batches)
+                    .mapToObj(first -> IntStream.iterate(first, i -> i < jobs.size(), i -> i + batches)
+                            .mapToObj(jobs::get)
+                            .toList())
+                    .map(batch -> new ExpansionJob(shipment, Codec.encode(new ExpansionJob.Batch(batch)), driver))
+                    .toList();
+            List<List<Expansion>> results =
+                    cluster.run(dealt).stream().map(ExpansionJob::results).toList();
+            return IntStream.range(0, jobs.size())
+                    .mapToObj(i -> results.get(i % batches).get(i / batches))
+                    .toList();
+        } catch (IOException e) {
+            throw new GuestException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private Shipment ship(Campaign campaign) {
+        Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
+                .flatMap(vm -> Stream.of(vm.image(), vm.initramfs()))
+                .forEach(file ->
+                        files.computeIfAbsent(file.toString(), name -> cluster.share(CheckpointFile.bytes(file))));
+        return new Shipment(Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)), files);
     }
 }

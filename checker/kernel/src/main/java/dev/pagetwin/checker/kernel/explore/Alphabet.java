@@ -17,9 +17,12 @@ import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -38,19 +41,21 @@ final class Alphabet {
     /** The same state in an unchecked program, which may make calls that the specification leaves open. */
     private final Memory unchecked;
 
+    private final Map<Integer, Range> folios = new HashMap<>();
+
     /** A call, and the VMAs after it. {@code open} if the specification does not define it: they are then a guess. */
     record Move(Call call, Memory after, boolean open) {}
 
     Alphabet(Capabilities kernel, Root root, Program path) {
         this.kernel = kernel;
         this.root = root;
-        this.memory = after(path.setup(), path.calls());
-        this.unchecked = after(path.setup().with(Arg.UNCHECKED, true), path.calls());
+        this.memory = after(path);
+        this.unchecked = after(new Program(path.setup().with(Arg.UNCHECKED, true), path.calls()));
     }
 
-    private static Memory after(Call setup, List<Call> calls) {
-        Memory memory = Memory.initial(setup);
-        for (Call call : calls) {
+    static Memory after(Program path) {
+        Memory memory = Memory.initial(path.setup());
+        for (Call call : path.calls()) {
             Memory next = new Step(call).predict(memory);
             memory = next == null ? memory : next;
         }
@@ -75,6 +80,11 @@ final class Alphabet {
 
     /** Every call with each of its flags and modes, on the whole folio and on its parts, by each process. */
     List<Call> all() {
+        return all(any -> true);
+    }
+
+    /** Only the wanted ones of those. That is faster than to filter them. */
+    List<Call> all(Predicate<Call> wanted) {
         Set<Call> calls = new LinkedHashSet<>(builders());
         for (int mm : Root.alive(memory)) {
             for (CallRow row : CallTable.rows()) {
@@ -87,6 +97,7 @@ final class Alphabet {
                 }
             }
         }
+        calls.removeIf(wanted.negate());
         return usable(calls);
     }
 
@@ -157,10 +168,12 @@ final class Alphabet {
 
     /** The window that has most of a process's pages; after MREMAP_DONTUNMAP, the destination. */
     private Range folio(int mm) {
-        return root.windowsOf(memory, mm).stream()
-                .max(Comparator.comparingLong((Range window) -> Root.mappedPages(memory, window))
-                        .thenComparingInt(Range::va))
-                .orElseThrow();
+        return folios.computeIfAbsent(
+                mm,
+                any -> root.windowsOf(memory, mm).stream()
+                        .max(Comparator.comparingLong((Range window) -> Root.mappedPages(memory, window))
+                                .thenComparingInt(Range::va))
+                        .orElseThrow());
     }
 
     private Call placed(Call call, Part part) {

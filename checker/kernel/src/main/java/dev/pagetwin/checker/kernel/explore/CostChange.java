@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * A call that a patch makes dearer or cheaper. These are counts under QEMU, and no measure of time on hardware.
@@ -25,8 +26,12 @@ public record CostChange(
         return now > was;
     }
 
-    /** The dearer calls first, and the greatest ratio first. A sum evens out the refills of slabs and free lists. */
-    static List<CostChange> of(List<Transition> transitions) {
+    /**
+     * The dearer calls first, and the greatest ratio first.
+     *
+     * @param lasts whether the difference in a transition's instructions is more than chance. It is slow.
+     */
+    static List<CostChange> of(List<Transition> transitions, Predicate<Transition> lasts) {
         Map<List<Object>, CostChange> byRoot = new LinkedHashMap<>();
         for (Transition transition : transitions) {
             for (Metric metric : Metric.values()) {
@@ -46,7 +51,13 @@ public record CostChange(
         Map<List<Object>, CostChange> changes = new LinkedHashMap<>();
         byRoot.values().stream()
                 .filter(sum -> 100 * Math.abs(sum.now - sum.was) > PERCENT * sum.was)
-                .forEach(sum -> changes.merge(List.of(sum.type, sum.metric, sum.dearer()), sum, CostChange::plus));
+                .forEach(sum -> {
+                    List<Object> key = List.of(sum.type, sum.metric, sum.dearer());
+                    // Once a root has shown that the call changes for good, the others are believed.
+                    if (sum.metric != Metric.INSTRUCTIONS || changes.containsKey(key) || lasts.test(sum.example)) {
+                        changes.merge(key, sum, CostChange::plus);
+                    }
+                });
         return changes.values().stream()
                 .sorted(Comparator.comparing((CostChange change) -> !change.dearer())
                         .thenComparingDouble(change -> -Math.abs(Math.log((change.now + 1.0) / (change.was + 1)))))
@@ -68,8 +79,6 @@ public record CostChange(
 
     private long distance(Transition transition) {
         Transition.Costs cost = transition.cost();
-        return cost == null
-                ? 0
-                : Math.abs(cost.now().get(metric.ordinal()) - cost.was().get(metric.ordinal()));
+        return cost == null ? 0 : Math.abs(cost.difference(metric));
     }
 }

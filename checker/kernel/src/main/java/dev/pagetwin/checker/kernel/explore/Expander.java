@@ -1,44 +1,41 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.explore.Alphabet.Move;
-import dev.pagetwin.checker.kernel.explore.State.Events;
+import dev.pagetwin.checker.kernel.explore.Expansion.Failed;
+import dev.pagetwin.checker.kernel.explore.Expansion.Reached;
+import dev.pagetwin.checker.kernel.explore.Expansion.Step;
+import dev.pagetwin.checker.kernel.explore.Job.Effort;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Makes calls in a state, on a kernel and on its base. Each result is a function of its arguments. Not thread-safe. */
 final class Expander implements AutoCloseable {
+    private static final int[] NO_BLOCKS = {};
+    private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");
+
     private final Capabilities kernel;
     private final BitSet marks;
     private final Subject tested;
     private final @Nullable Subject base;
-
-    /**
-     * A transition, and what the search needs of it only once.
-     *
-     * @param key null unless it leads to a state of the specification
-     * @param failing null if the kernel under test has passed
-     * @param failingBase null if the base has passed, or did not run
-     */
-    record Step(
-            Transition transition,
-            @Nullable State reached,
-            State.@Nullable Key key,
-            @Nullable Outcome failing,
-            @Nullable Outcome failingBase) {}
+    private final List<Failed> failures = new ArrayList<>();
 
     Expander(Kernels kernels) {
         this.kernel = kernels.features();
@@ -48,95 +45,127 @@ final class Expander implements AutoCloseable {
         this.base = unpatched == null ? null : new Subject(unpatched);
     }
 
-    Runner runner() {
-        return tested.runner();
+    static Expansion expand(Kernels kernels, Job job, Stop stop) {
+        try (Expander expander = new Expander(kernels)) {
+            return expander.expand(job, stop);
+        }
     }
 
-    /** With {@code aimed}, a call that does not run the patch gets no more work. */
-    Step make(State from, Move move, boolean aimed) {
-        int index = from.path().calls().size() + 1;
-        if (!tested.pauseAfter(from.path())) {
-            throw new GuestException("a program that had passed did not run again in the same way");
+    private Expansion expand(Job job, Stop stop) {
+        State from = job.from();
+        List<Step> steps = new ArrayList<>();
+        if (!stop.requested()) {
+            Result barred = enter(job);
+            Alphabet alphabet = new Alphabet(kernel, from.root(), from.path());
+            for (Call call : job.calls()) {
+                Move move = stop.requested() ? null : alphabet.move(call);
+                if (move != null) {
+                    steps.add(barred == null ? make(job, move) : ended(move, 0, barred));
+                }
+            }
         }
-        Outcome outcome = tested.resume(from.then(List.of(move.call())), move.open());
-        BitSet ran = outcome.trace().ranIn(index, marks);
-        if (aimed && ran.isEmpty() && paused(outcome)) {
-            return new Step(transition(from, move, ran, Result.MISSED_PATCH), null, null, null, null);
+        long work = tested.work() + (base == null ? 0 : base.work());
+        BitSet coverage = job.effort() == Effort.OBSERVE ? new BitSet() : tested.coverage();
+        return new Expansion(steps, failures, coverage, tested.branches(), work);
+    }
+
+    /** Null, unless the job's state is out of reach. It may have been found on the base. */
+    private @Nullable Result enter(Job job) {
+        State from = job.from();
+        if (base != null && job.effort() == Effort.COMPARE) {
+            base.prepare(from.root());
+            tested.prepare(from.root());
         }
-        Program whole = whole(from, move, base != null);
-        outcome = paused(outcome) ? tested.resume(whole, move.open()) : outcome;
-        Outcome theirs = base == null ? null : base.run(null, from.path(), whole, move.open());
-        Outcome failingBase = theirs == null || theirs.failure() == null ? null : theirs;
+        Outcome outcome = tested.pauseAfter(from.path());
         Failure failure = outcome.failure();
-        if (failure != null) {
-            Result result = failure.sensitive() ? Result.FAILED_PRIVATELY : Result.FAILED;
-            return new Step(transition(from, move, ran, result), null, null, outcome, failingBase);
+        if (failure == null) {
+            return outcome.paused() ? null : Result.ABANDONED;
         }
-        Failure ofBase = failingBase == null ? null : failingBase.failure();
-        if (ofBase != null && ofBase.sensitive()) {
-            return new Step(transition(from, move, ran, Result.FAILED_PRIVATELY), null, null, null, failingBase);
-        }
-        return passed(from, move, ran, outcome, failingBase == null ? theirs : null, failingBase);
+        fail(outcome, base == null ? null : base.pauseAfter(from.path()));
+        return failure.sensitive() ? Result.FAILED_PRIVATELY : Result.FAILED;
     }
 
-    /** The path, the call, the observation of its effect, and a trip to swap and back. */
-    static Program whole(State from, Move move, boolean compared) {
+    private Step make(Job job, Move move) {
+        State from = job.from();
+        int index = from.path().calls().size() + 1;
+        tested.pauseAfter(from.path());
+        Outcome made = tested.resume(from.then(List.of(move.call())), move.open());
+        int path = made.trace().path(index, marks);
+        if (job.aimed() && path == 0 && made.paused()) {
+            return ended(move, path, Result.MISSED_PATCH);
+        }
+        boolean compare = base != null && job.effort() == Effort.COMPARE;
+        Program whole = job.effort() == Effort.OBSERVE ? observed(from, move, false) : whole(from, move, compare);
+        Outcome ours = made.paused() ? tested.resume(whole, move.open()) : made;
+        Outcome theirs = base != null && (compare || ours.failure() != null)
+                ? base.run(null, from.path(), whole, move.open())
+                : null;
+        Failure failure = ours.failure();
+        Failure ofBase = theirs == null ? null : theirs.failure();
+        if (failure != null || ofBase != null) {
+            fail(ours, theirs);
+        }
+        if (failure != null && failure.sensitive() || ofBase != null && ofBase.sensitive()) {
+            return ended(move, path, Result.FAILED_PRIVATELY);
+        }
+        if (failure != null) {
+            return ended(move, path, Result.FAILED);
+        }
+        int[] blocks = job.effort() == Effort.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
+        return passed(from, move, path, blocks, ours, ofBase == null ? theirs : null);
+    }
+
+    private void fail(Outcome ours, @Nullable Outcome theirs) {
+        Failure ofBase = theirs == null ? null : theirs.failure();
+        failures.add(new Failed(
+                ours.program(),
+                ours.failures(),
+                theirs == null || ofBase == null ? null : new Finding(theirs.program(), ofBase)));
+    }
+
+    private static Step ended(Move move, int path, Result result) {
+        return new Step(move.call(), move.open(), path, result, List.of(), null, null, NO_BLOCKS);
+    }
+
+    /** The path, the call, and the observation of its effect. */
+    private static Program observed(State from, Move move, boolean compared) {
         List<Call> calls = new ArrayList<>(List.of(move.call()));
         calls.addAll(from.root().observation(move.after(), compared));
-        calls.addAll(from.root().trip(move.after()));
         return from.then(calls);
     }
 
-    private Step passed(
-            State from, Move move, BitSet ran, Outcome ours, @Nullable Outcome theirs, @Nullable Outcome failingBase) {
+    /** The same, and then a trip to swap and back. */
+    static Program whole(State from, Move move, boolean compared) {
+        List<Call> calls = new ArrayList<>(observed(from, move, compared).calls());
+        calls.addAll(from.root().trip(move.after()));
+        return new Program(from.path().setup(), calls);
+    }
+
+    private Step passed(State from, Move move, int path, int[] blocks, Outcome ours, @Nullable Outcome theirs) {
         int index = from.path().calls().size() + 1;
         Behaviour now = tested.behaviour(from.root(), ours, index, theirs != null);
         List<Difference> differences = List.of();
         Transition.Costs costs = null;
-        Events events = null;
-        Events baseEvents = null;
         if (base != null && theirs != null) {
             Behaviour was = base.behaviour(from.root(), theirs, index, true);
             differences = now.differencesFrom(was);
-            events = tested.events(from.root(), now);
-            baseEvents = base.events(from.root(), was);
             Trace.Cost one = ours.trace().cost(index);
             Trace.Cost other = theirs.trace().cost(index);
-            Events before = from.tested();
-            Events baseBefore = from.base();
-            if (one != null && other != null && before != null && baseBefore != null) {
+            boolean comparable = !CallTable.row(move.call().type()).has(CallRow.Flag.MACHINE_WIDE);
+            if (one != null && other != null && path != 0 && comparable) {
                 costs = new Transition.Costs(
-                        counts(one, events, before),
-                        counts(other, baseEvents, baseBefore),
+                        tested.counts(from, one, now),
+                        base.counts(from, other, was),
                         one.interrupts() != other.interrupts());
             }
         }
-        Result result = paused(ours) ? Result.PASSED : Result.ABANDONED;
-        Transition transition = new Transition(from, move.call(), move.open(), ran, result, differences, costs);
-        if (move.open() || result != Result.PASSED) {
-            return new Step(transition, null, null, null, failingBase);
-        }
-        State reached = new State(from.root(), transition.program(), from.depth() + 1, now.pages(), events, baseEvents);
-        State.Key key = State.Key.of(from.root(), reached.path(), move.after(), now.pages());
-        return new Step(transition, reached, key, null, failingBase);
-    }
-
-    private static List<Long> counts(Trace.Cost cost, Events after, Events before) {
-        return List.of(
-                cost.instructions(),
-                cost.invalidations(),
-                after.faults() - before.faults(),
-                after.swapIo() - before.swapIo());
-    }
-
-    private static Transition transition(State from, Move move, BitSet ran, Result result) {
-        return new Transition(from, move.call(), move.open(), ran, result, List.of(), null);
-    }
-
-    private static boolean paused(Outcome outcome) {
-        return outcome.failure() == null
-                && outcome.abandoned() == null
-                && outcome.trace().end() == Trace.End.PAUSED;
+        Result result = !ours.paused() ? Result.ABANDONED : theirs == null ? Result.PASSED : Result.COMPARED;
+        Reached reached = move.open() || !ours.paused()
+                ? null
+                : new Reached(
+                        now.pages(),
+                        State.key(from.root(), from.then(List.of(move.call())), move.after(), now.pages()));
+        return new Step(move.call(), move.open(), path, result, differences, costs, reached, blocks);
     }
 
     /** Those differences of a transition that do not depend on when its program runs, or on which frames it gets. */
@@ -146,19 +175,53 @@ final class Expander implements AutoCloseable {
             if (base != null && !lasting.isEmpty()) {
                 Behaviour now = tested.repeat(transition.from(), transition.move(kernel), disturbance);
                 Behaviour was = base.repeat(transition.from(), transition.move(kernel), disturbance);
-                lasting.removeIf(difference -> now == null || was == null || !lasts(difference, now, was));
+                lasting.removeIf(difference -> now == null
+                        || was == null
+                        || !lasts(difference, now.value(difference.observable()), was.value(difference.observable())));
             }
         }
         return lasting;
     }
 
-    /** A disturbance moves counters on both kernels. Anything else must not take the other kernel's value. */
-    private static boolean lasts(Difference first, Behaviour now, Behaviour was) {
-        String ours = now.value(first.observable());
-        String theirs = was.value(first.observable());
-        return !ours.equals(theirs)
-                && (first.observable().category() == Observable.Category.COUNTER
-                        || !ours.equals(first.was()) && !theirs.equals(first.now()));
+    /**
+     * Whether at least half of the difference in a call's instructions is there after each disturbance. A refill of the
+     * per-CPU page lists costs more than many calls, and the boot decides which call has to make it.
+     */
+    boolean costLasts(Transition transition) {
+        Transition.Costs first = transition.cost();
+        long difference = first == null ? 0 : first.difference(Transition.Metric.INSTRUCTIONS);
+        for (Subject.Disturbance disturbance : Subject.DISTURBANCES) {
+            Trace.Cost now = tested.cost(transition, disturbance);
+            Trace.Cost was = base == null ? null : base.cost(transition, disturbance);
+            if (now == null
+                    || was == null
+                    || now.interrupts() == was.interrupts()
+                            && 2 * (now.instructions() - was.instructions()) * Long.signum(difference)
+                                    < Math.abs(difference)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else
+     * must not take the other kernel's value.
+     */
+    static boolean lasts(Difference first, String ours, String theirs) {
+        if (first.observable().category() != Observable.Category.COUNTER) {
+            return !ours.equals(theirs) && !ours.equals(first.was()) && !theirs.equals(first.now());
+        }
+        return !ours.equals(theirs) && direction(ours, theirs) == direction(first.now(), first.was());
+    }
+
+    /** 0 unless both start with a number. */
+    private static int direction(String now, String was) {
+        Matcher one = NUMBER.matcher(now);
+        Matcher other = NUMBER.matcher(was);
+        return one.lookingAt() && other.lookingAt()
+                ? Long.compare(Long.parseLong(one.group()), Long.parseLong(other.group()))
+                : 0;
     }
 
     @Override

@@ -24,6 +24,16 @@ public final class Kernels {
         this.base = base == null ? null : new Subject.Image(base);
     }
 
+    /** Whether there is a base to compare with. */
+    public boolean compared() {
+        return base != null;
+    }
+
+    /** Whether the instructions of a patch are known. */
+    public boolean marked() {
+        return !marks.isEmpty();
+    }
+
     Capabilities features() {
         return features;
     }

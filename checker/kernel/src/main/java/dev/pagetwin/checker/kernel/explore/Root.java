@@ -82,6 +82,14 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
         return new Program(setup, calls);
     }
 
+    /** The last call of the program, from a state at depth -1. */
+    Job job(Job.Effort effort) {
+        List<Call> calls = program().calls();
+        int last = calls.size() - 1;
+        State before = new State(this, new Program(setup, calls.subList(0, last)), -1, List.of(), name);
+        return new Job(before, List.of(calls.get(last)), effort, false);
+    }
+
     /** The windows in which a living process has a VMA; the first one if it has none. */
     List<Range> windowsOf(Memory memory, int mm) {
         List<Range> mapped = windows.stream()
@@ -102,12 +110,15 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
         List<Call> calls = new ArrayList<>();
         allWindows(memory).forEach(window -> calls.add(on(CallType.OBSERVE, window)));
         if (all) {
-            List<Integer> alive = alive(memory);
-            calls.addAll(awaitIo(alive.get(0)));
-            alive.forEach(mm -> calls.add(by(CallType.OBSERVE, mm).with(Arg.VIEW, "process")));
-            calls.add(by(CallType.OBSERVE, alive.get(0)).with(Arg.VIEW, "system"));
+            calls.addAll(awaitIo(alive(memory).get(0)));
+            alive(memory).forEach(mm -> calls.add(by(CallType.OBSERVE, mm).with(Arg.VIEW, "process")));
+            calls.addAll(counters(memory));
         }
         return calls;
+    }
+
+    List<Call> counters(Memory memory) {
+        return List.of(by(CallType.OBSERVE, alive(memory).get(0)).with(Arg.VIEW, "system"));
     }
 
     /** The calls that send pages to swap and read them back, which shows lost dirty bits and tags. */

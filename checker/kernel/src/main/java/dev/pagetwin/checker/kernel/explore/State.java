@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.observe.PageState;
@@ -7,13 +8,9 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
-import dev.pagetwin.spec.syscall.Vma;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A state of a kernel, by a shortest program that reaches it.
@@ -21,42 +18,27 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param path the root's calls, and those of the search
  * @param depth how many of them the search has made
  * @param pages as observed after them
- * @param tested the events so far on the kernel under test
- * @param base those on its base; both are null unless the two were compared
+ * @param key equal for programs that count as one state. That is an abstraction: the kernel knows more than it shows.
  */
-public record State(
-        Root root,
-        Program path,
-        int depth,
-        List<PageState> pages,
-        @Nullable Events tested,
-        @Nullable Events base) {
-    /** Page faults, and pages read from or written to swap, as {@code /proc/vmstat} counts them. */
-    public record Events(long faults, long swapIo) {}
-
-    /**
-     * Programs with equal keys count as one state. That is an abstraction: the kernel knows more than it shows.
-     *
-     * @param vmas of the observed pages, as the specification has them
-     * @param unobservable the calls whose effect no page shows
-     */
-    record Key(String root, List<Integer> processes, List<PageState> pages, List<Vma> vmas, Set<Call> unobservable) {
-        static Key of(Root root, Program path, Memory memory, List<PageState> pages) {
-            List<Vma> vmas = new ArrayList<>();
-            for (int mm : Root.alive(memory)) {
-                for (Range window : root.windowsOf(memory, mm)) {
-                    Root.samples(window).forEach(page -> vmas.add(memory.vma(mm, page.va())));
-                }
+public record State(Root root, Program path, int depth, List<PageState> pages, String key) {
+    /** A digest of the observed pages, their VMAs in the specification, and the calls whose effect no page shows. */
+    static String key(Root root, Program path, Memory memory, List<PageState> pages) {
+        List<Object> parts = new ArrayList<>(List.of(root.name(), Root.alive(memory)));
+        for (int mm : Root.alive(memory)) {
+            for (Range window : root.windowsOf(memory, mm)) {
+                Root.samples(window).forEach(page -> parts.add(memory.vma(mm, page.va())));
             }
-            return new Key(
-                    root.name(),
-                    Root.alive(memory),
-                    pages.stream().map(PageState::abstracted).toList(),
-                    vmas,
-                    path.calls().stream()
-                            .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))
-                            .collect(Collectors.toSet()));
         }
+        for (PageState page : pages) {
+            parts.add(List.of(page.abstracted(), page.mapcount(), page.resident(), page.node()));
+        }
+        path.calls().stream()
+                .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))
+                .map(Call::toString)
+                .distinct()
+                .sorted()
+                .forEach(parts::add);
+        return Digest.of(parts.toString());
     }
 
     /** The path and further calls. */

@@ -11,8 +11,11 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -24,8 +27,20 @@ final class Subject implements AutoCloseable {
 
     private static final Call COUNTERS = Call.of(CallType.OBSERVE).with(Arg.VIEW, "system");
 
+    /** What a restore and a pause cost the host, as a number of guest instructions that takes as long. */
+    private static final int REQUEST_COST = 130_000;
+
+    /** The same for an average call of a random program, with its share of the leak checks. */
+    private static final int CALL_COST = 160_000;
+
     private final Image image;
     private final Runner runner;
+    private final Set<Trace.Branch> branches = new LinkedHashSet<>();
+    private long instructions;
+    private @Nullable Outcome entered;
+
+    /** The counters in the state of the job. */
+    private @Nullable Map<String, Long> before;
 
     /**
      * @param micros moves a program against the timer tick, and lets reclaim go on longer
@@ -50,27 +65,47 @@ final class Subject implements AutoCloseable {
         this.runner = new Runner(image.vms());
     }
 
-    Runner runner() {
-        return runner;
+    /** In average calls. It does not depend on what other jobs have done. */
+    long work() {
+        return instructions / CALL_COST;
     }
 
-    boolean pauseAfter(Program path) {
-        return runner.pauseAfter(null, path);
+    BitSet coverage() {
+        return runner.coverage();
+    }
+
+    List<Trace.Branch> branches() {
+        return List.copyOf(branches);
+    }
+
+    Outcome pauseAfter(Program path) {
+        Outcome outcome = runner.pauseAfter(null, path);
+        if (outcome != entered) {
+            entered = counted(outcome);
+        }
+        return outcome;
     }
 
     Outcome resume(Program program, boolean open) {
-        return runner.resume(program, open);
+        return counted(runner.resume(program, open));
     }
 
-    /** Makes a transition with the pauses that {@link Expander#make} has. Null if the path does not reach its end. */
+    private Outcome counted(Outcome outcome) {
+        instructions += REQUEST_COST + outcome.trace().instructionsSincePause();
+        branches.addAll(outcome.trace().branches());
+        return outcome;
+    }
+
+    /** Makes a transition with the pauses that {@link Expander} has. Null if the path ends early without a failure. */
     @Nullable
     Outcome run(@Nullable Program earlier, Program path, Program whole, boolean open) {
-        if (!runner.pauseAfter(earlier, path)) {
-            return null;
+        Outcome start = earlier == null ? pauseAfter(path) : runner.pauseAfter(earlier, path);
+        if (!start.paused()) {
+            return start.failure() == null ? null : start;
         }
         Outcome outcome = resume(
                 new Program(path.setup(), whole.calls().subList(0, path.calls().size() + 1)), open);
-        return outcome.failure() == null && outcome.trace().end() == Trace.End.PAUSED ? resume(whole, open) : outcome;
+        return outcome.paused() ? resume(whole, open) : outcome;
     }
 
     /** From call {@code first} on. The counters are read only if the kernel is {@code compared} with another. */
@@ -78,14 +113,36 @@ final class Subject implements AutoCloseable {
         return Behaviour.of(outcome.program(), outcome.trace(), first, compared ? start(root) : Map.of());
     }
 
-    State.Events events(Root root, Behaviour seen) {
-        return new State.Events(
-                since(root, seen, "pgfault"), since(root, seen, "pswpin") + since(root, seen, "pswpout"));
+    /** The counts of a call by {@link Transition.Metric}. {@code after} is what followed it in the job's state. */
+    List<Long> counts(State from, Trace.Cost cost, Behaviour after) {
+        Map<String, Long> counters = before;
+        if (counters == null) {
+            pauseAfter(from.path());
+            Program program = from.then(from.root().counters(Alphabet.after(from.path())));
+            counters = Behaviour.of(
+                            program,
+                            resume(program, false).trace(),
+                            program.calls().size(),
+                            Map.of())
+                    .counters();
+            before = counters;
+        }
+        return List.of(
+                cost.instructions(),
+                cost.invalidations(),
+                events("pgfault", counters, after),
+                events("pswpin", counters, after) + events("pswpout", counters, after));
     }
 
-    private long since(Root root, Behaviour seen, String event) {
+    private static long events(String event, Map<String, Long> before, Behaviour after) {
         String name = event + " in vmstat";
-        return seen.counters().getOrDefault(name, 0L) - start(root).getOrDefault(name, 0L);
+        return after.counters().getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
+    }
+
+    /** Reads a root's counters unless another job has. Later that would drop the saved point. */
+    void prepare(Root root) {
+        start(root);
+        runner.coverage().clear();
     }
 
     private Map<String, Long> start(Root root) {
@@ -124,6 +181,19 @@ final class Subject implements AutoCloseable {
         Map<String, Long> start = Behaviour.of(new Program(setup, List.of(COUNTERS)), outcome.trace(), 1, Map.of())
                 .counters();
         return Behaviour.of(outcome.program(), outcome.trace(), index + 1, start);
+    }
+
+    /** What a call costs after a disturbance. Null if it does not get that far. */
+    Trace.@Nullable Cost cost(Transition transition, Disturbance disturbance) {
+        Program program = transition.program();
+        List<Call> calls = new ArrayList<>(List.of(Call.of(CallType.SLEEP).with(Arg.WAIT, disturbance.micros())));
+        calls.addAll(program.calls());
+        Program path = new Program(program.setup(), calls.subList(0, calls.size() - 1));
+        return runner.pauseAfter(disturbance.earlier(program.setup()), path).paused()
+                ? resume(new Program(program.setup(), calls), transition.open())
+                        .trace()
+                        .cost(calls.size())
+                : null;
     }
 
     @Override

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.BitSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -12,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One call in one state, and how it went.
  *
  * @param open whether the specification leaves the call open, so that only crashes and the base judge it
- * @param marks the changed instructions that the call ran
+ * @param path a hash of the call's way through the patch, or 0 if it did not run the patch
  * @param differences from the base, including those that depend on timing
  * @param cost null unless both kernels passed
  */
@@ -20,13 +19,15 @@ public record Transition(
         State from,
         Call call,
         boolean open,
-        BitSet marks,
+        int path,
         Result result,
         List<Difference> differences,
         @Nullable Costs cost) {
     /** What the search did with a transition. */
     public enum Result {
         PASSED,
+        /** It has passed on both kernels, and all observables were compared. */
+        COMPARED,
         /** The call did not run the patch, so its effect was not looked at. */
         MISSED_PATCH,
         /** The program ended early for a reason that the specification allows. */
@@ -59,7 +60,11 @@ public record Transition(
      *
      * @param interrupted whether an interrupt hit it on one kernel and not on the other. Its handler is in the counts.
      */
-    public record Costs(List<Long> now, List<Long> was, boolean interrupted) {}
+    public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
+        long difference(Metric metric) {
+            return now.get(metric.ordinal()) - was.get(metric.ordinal());
+        }
+    }
 
     public Program program() {
         return from.then(List.of(call));
@@ -74,7 +79,15 @@ public record Transition(
         return move;
     }
 
+    Transition privately() {
+        return new Transition(from, call, open, path, Result.FAILED_PRIVATELY, List.of(), null);
+    }
+
+    boolean passed() {
+        return result == Result.PASSED || result == Result.COMPARED;
+    }
+
     public boolean ranPatch() {
-        return !marks.isEmpty();
+        return path != 0;
     }
 }

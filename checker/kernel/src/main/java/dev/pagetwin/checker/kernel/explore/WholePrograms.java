@@ -2,81 +2,137 @@ package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
-import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Runs transitions to the exit of their processes, which leak checks need, and with injected failures. That takes
- * several times as long, so it is done once for each root, type of call and set of changed instructions that it ran.
+ * several times as long, so it is done once for each root, type of call and way through the patch.
  */
 final class WholePrograms implements Search.Monitor {
-    /** The further allocations of a call are mostly a loop over its pages. */
-    private static final int MAX_INJECTIONS = 24;
-
     private final Kernels kernels;
     private final Explorer.Triage triage;
     private final Explorer.Monitor monitor;
+
+    private final Session session;
+
+    /** The transitions that were checked for leaks, by {@link #kind}. */
+    private final Set<List<Object>> checked = new HashSet<>();
+
+    private final List<Transition> failedPrivately = new ArrayList<>();
 
     WholePrograms(Kernels kernels, Explorer.Triage triage, Explorer.Monitor monitor) {
         this.kernels = kernels;
         this.triage = triage;
         this.monitor = monitor;
+        this.session = new Session(triage.runner(), triage.bugs(), this);
     }
 
-    /** With a patch it takes only the transitions that ran it, and fails each of their allocations and I/Os in turn. */
-    Statistics run(List<Transition> transitions) {
-        Set<List<Object>> classes = new HashSet<>();
-        List<Transition> chosen = new ArrayList<>();
-        for (Transition one : transitions) {
-            if (one.result() == Transition.Result.PASSED
-                    && !one.open()
-                    && (one.ranPatch() || kernels.marks().isEmpty())
-                    && classes.add(List.of(one.from().root().name(), one.call().type(), one.marks()))) {
-                chosen.add(one);
+    private static List<Object> kind(Transition one) {
+        return List.of(one.from().root().name(), one.call().type(), one.path());
+    }
+
+    /** One of each kind. With a patch, only those that ran it. */
+    private Stream<Transition> chosen(List<Transition> transitions) {
+        Set<List<Object>> kinds = new HashSet<>();
+        return Novelty.order(transitions.stream()
+                        .filter(one -> one.passed() && !one.open() && (one.ranPatch() || !kernels.marked()))
+                        .filter(one -> kinds.add(kind(one)))
+                        .toList())
+                .stream();
+    }
+
+    /** Checks the kinds that were not checked before. Returns the work done; like the budget it is in average calls. */
+    long checkLeaks(List<Transition> transitions, long budget) {
+        List<Transition> fresh =
+                chosen(transitions).filter(one -> !checked.contains(kind(one))).toList();
+        return each("leaks", fresh, budget, one -> {
+            checked.add(kind(one));
+            if (session.test(program(one), false).failures().stream().anyMatch(Failure::sensitive)) {
+                failedPrivately.add(one);
             }
-        }
-        // Programs with the same settings follow each other quickly.
-        chosen.sort(Comparator.comparing(one -> one.from().root().name()));
-        Session session = new Session(triage.runner(), triage.bugs(), this);
-        for (int i = 0; i < chosen.size() && !enough(); i++) {
-            monitor.progress("leaks and injected failures", i, chosen.size());
-            test(session, chosen.get(i));
-        }
-        session.endBatch();
+        });
+    }
+
+    /** The same, and then fails each allocation and I/O in turn where the call ran the patch. */
+    long finish(List<Transition> transitions, long budget) {
+        List<Transition> injectable = chosen(transitions)
+                .filter(one ->
+                        one.ranPatch() && !CallTable.row(one.call().type()).has(CallRow.Flag.NO_INJECTION))
+                .toList();
+        long work = checkLeaks(transitions, injectable.isEmpty() ? budget : budget / 4);
+        List<Transition> injected = new ArrayList<>();
+        work += each("injected failures", injectable, budget - work, one -> {
+            injected.add(one);
+            inject(one);
+        });
+        statistics()
+                .add(
+                        Exploration.UNCHECKED,
+                        chosen(transitions)
+                                .filter(one -> !checked.contains(kind(one)))
+                                .count());
+        statistics().add(Exploration.UNINJECTED, injectable.size() - injected.size());
+        return work;
+    }
+
+    /** The transitions that have passed, and whose whole program may show a security bug. */
+    List<Transition> failedPrivately() {
+        return failedPrivately;
+    }
+
+    Statistics statistics() {
         return session.statistics();
     }
 
-    private void test(Session session, Transition transition) {
-        State from = transition.from();
+    private long each(String stage, List<Transition> transitions, long budget, Consumer<Transition> test) {
+        long start = work();
+        for (int i = 0; i < transitions.size() && work() - start < budget && !enough(); i++) {
+            monitor.progress(stage, i, transitions.size());
+            test.accept(transitions.get(i));
+        }
+        session.endBatch();
+        // The threads of the search can use its VM.
+        triage.runner().close();
+        return work() - start;
+    }
+
+    /** The runner counts a call without its share of the leak checks. */
+    private long work() {
+        return triage.runner().cost() / 2;
+    }
+
+    private Program program(Transition transition) {
         Alphabet.Move move = transition.move(kernels.features());
         List<Call> calls = new ArrayList<>(List.of(move.call()));
-        calls.addAll(from.root().trip(move.after()));
-        Program program = from.then(calls);
-        session.test(program, false);
-        if (!transition.ranPatch() || CallTable.row(move.call().type()).has(CallRow.Flag.NO_INJECTION)) {
-            return;
-        }
-        int index = from.path().calls().size();
-        failEach(session, program, index);
+        calls.addAll(transition.from().root().trip(move.after()));
+        return transition.from().then(calls);
+    }
+
+    private void inject(Transition transition) {
+        Program program = program(transition);
+        int index = transition.from().path().calls().size();
+        failEach(program, index);
         Transition.Costs cost = transition.cost();
-        if (cost != null && cost.now().get(Transition.Metric.SWAP_IO.ordinal()) > 0) {
-            failEach(session, new Program(program.setup().with(Arg.IO_ERRORS, true), program.calls()), index);
+        if (cost == null || cost.now().get(Transition.Metric.SWAP_IO.ordinal()) > 0) {
+            failEach(new Program(program.setup().with(Arg.IO_ERRORS, true), program.calls()), index);
         }
     }
 
-    private void failEach(Session session, Program program, int index) {
-        for (int n = 1; n <= MAX_INJECTIONS && !enough(); n++) {
+    private void failEach(Program program, int index) {
+        for (int n = 1; n <= Exploration.MAX_INJECTIONS && !enough(); n++) {
             int nth = n;
             Program failing = program.with(index, call -> call.with(Arg.FAIL_NTH, nth));
             if (kernels.features().lacks(failing) != null || !failing.defined().equals(failing)) {
@@ -87,11 +143,12 @@ final class WholePrograms implements Search.Monitor {
                 return;
             }
         }
+        statistics().add(Exploration.CAPPED, enough() ? 0 : 1);
     }
 
     @Override
     public boolean enough() {
-        return requested() || triage.bugs().all().stream().anyMatch(Bug::isNew);
+        return requested() || triage.bugs().all().stream().anyMatch(triage.ends());
     }
 
     @Override

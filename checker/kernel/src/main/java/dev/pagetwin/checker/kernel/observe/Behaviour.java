@@ -38,6 +38,7 @@ public final class Behaviour {
     private final Map<Observable, String> values = new LinkedHashMap<>();
     private final Map<String, Long> counters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
+    private final boolean machineWide;
 
     /** An observable with its value on the kernel under test, and on the base. */
     public record Difference(Observable observable, String now, String was) {
@@ -47,7 +48,9 @@ public final class Behaviour {
         }
     }
 
-    private Behaviour() {}
+    private Behaviour(boolean machineWide) {
+        this.machineWide = machineWide;
+    }
 
     /**
      * Reads a trace from call {@code first} on, counted from 1.
@@ -55,7 +58,8 @@ public final class Behaviour {
      * @param start the {@link #counters} before the program. The boots of two kernels leave different ones.
      */
     public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
-        Behaviour seen = new Behaviour();
+        Behaviour seen = new Behaviour(program.calls().stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE)));
         for (int index = first; index <= program.calls().size(); index++) {
             Call call = program.calls().get(index - 1);
             Trace.Completion done = trace.completion(index);
@@ -158,7 +162,7 @@ public final class Behaviour {
         long value = Usage.number(alone ? line : rest(line));
         long change = value - start.getOrDefault(name, 0L);
         counters.put(name, value);
-        if (change != 0) {
+        if (change != 0 && !(machineWide && (file.equals("vmstat") || file.equals("meminfo")))) {
             put(Category.COUNTER, name, "", (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
         }
     }

@@ -49,6 +49,11 @@ public record Outcome(
         return failures.stream().anyMatch(Failure::crashed);
     }
 
+    /** Whether the program has passed so far, and can go on. */
+    public boolean paused() {
+        return failures.isEmpty() && abandoned == null && trace.end() == Trace.End.PAUSED;
+    }
+
     /** Judges observations and page tables. */
     static Outcome judge(Program program, Trace trace, int pageSize) {
         Trace.Completion setup = trace.completion(0);

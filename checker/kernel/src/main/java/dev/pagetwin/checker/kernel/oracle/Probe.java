@@ -12,8 +12,6 @@ import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.BitSet;
-import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -47,15 +45,6 @@ public final class Probe {
             }
         }
         return found;
-    }
-
-    /** The probes that run some of these instructions. Each is a short way into a patch, for a search to start from. */
-    public static List<Program> reaching(Runner runner, Capabilities kernel, BitSet marks) {
-        return CallTable.features().stream()
-                .filter(feature -> !marks.isEmpty() && kernel.has(feature) && feature != Feature.TWO_CPUS)
-                .map(feature -> program(kernel, feature))
-                .filter(probe -> runner.run(probe).trace().coverage().intersects(marks))
-                .toList();
     }
 
     private static Program program(Capabilities kernel, Feature feature) {

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -69,8 +68,8 @@ public final class Runner implements AutoCloseable {
     /** The programs whose result is the saved point of the last VM. */
     private List<Program> saved = List.of();
 
-    /** The program that is paused at the saved point of the last VM, or null. */
-    private @Nullable Program paused;
+    /** Of the program that is paused at the saved point of the last VM, or null. */
+    private @Nullable Outcome paused;
 
     private Call setup = PLAIN;
     private @Nullable String kallsyms;
@@ -171,25 +170,28 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Goes to the state after a program's calls, with its processes alive. Returns false if it does not get there.
+     * Goes to the state after a program's calls, with its processes alive, if it gets there: see {@link
+     * Outcome#paused}. The second time it returns the same outcome, at the cost of a restore.
      *
      * @param earlier a program after which the kernel settles first, or null
      */
-    public boolean pauseAfter(@Nullable Program earlier, Program program) {
-        if (earlier == null && Objects.equals(program, paused)) {
+    public Outcome pauseAfter(@Nullable Program earlier, Program program) {
+        Outcome known = paused;
+        if (earlier == null && known != null && known.program().equals(program)) {
             vm().restore();
-            return true;
+            return known;
         }
         reset(program.setup());
-        if (earlier != null && (next(earlier, false).crashed() || crash(vm().settle(), 0) != null)) {
-            return false;
+        Outcome before = earlier == null ? null : next(earlier, false);
+        if (before != null && (before.crashed() || crash(vm().settle(), 0) != null)) {
+            return before;
         }
-        if (vm().runTo(program, program.calls().size(), false).end() != Trace.End.PAUSED) {
-            return false;
+        Outcome outcome = resume(program, false);
+        if (outcome.paused()) {
+            vm().save();
+            paused = earlier == null ? outcome : null;
         }
-        vm().save();
-        paused = earlier == null ? program : null;
-        return true;
+        return outcome;
     }
 
     /**
@@ -424,7 +426,7 @@ public final class Runner implements AutoCloseable {
     }
 
     private @Nullable Failure crash(Trace trace, int call) {
-        coverage.or(trace.coverage());
+        trace.addCoverageTo(coverage);
         return Crashes.find(trace, call, this::symbolize);
     }
 

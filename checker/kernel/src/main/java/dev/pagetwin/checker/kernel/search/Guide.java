@@ -149,7 +149,7 @@ final class Guide {
         entries.add(entry);
     }
 
-    /** Removes an entry that can run now. With a patch, three of four are among those that reach it. */
+    /** Removes an entry that can run now. With a patch it is one that reaches the patch: new programs find the way as well. */
     Corpus.@Nullable Entry take(Dice dice, Predicate<Program> runnable) {
         Map<Integer, List<Corpus.Entry>> sites = new TreeMap<>();
         for (Corpus.Entry entry : entries) {
@@ -158,7 +158,8 @@ final class Guide {
                         .add(entry);
             }
         }
-        List<Corpus.Entry> from = sites.isEmpty() || dice.oneIn(4) ? entries : dice.of(List.copyOf(sites.values()));
+        List<Corpus.Entry> from =
+                marks.isEmpty() ? entries : sites.isEmpty() ? List.of() : dice.of(List.copyOf(sites.values()));
         Corpus.Entry best = null;
         for (int i = 0; i < TOURNAMENT && !from.isEmpty(); i++) {
             Corpus.Entry entry = dice.of(from);

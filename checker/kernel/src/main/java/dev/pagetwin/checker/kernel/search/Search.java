@@ -43,7 +43,7 @@ public final class Search {
 
     /** Runs sessions. */
     public interface Engine {
-        /** The number of sessions that it can run at a time. */
+        /** The most sessions in a round. */
         int width();
 
         /** Returns the results in the order of the tasks. */
@@ -51,15 +51,16 @@ public final class Search {
     }
 
     /**
-     * Runs each session in a thread of this process.
+     * Runs the sessions in threads of this process. One thread runs them in their order.
      *
+     * @param width the most sessions in a round
      * @param tested gives the VMs of the campaign's kernel
      * @param base gives those of its base, or null
      */
-    public record Threads(int width, Vm.Image tested, Vm.@Nullable Image base) implements Engine {
+    public record Threads(int width, int threads, Vm.Image tested, Vm.@Nullable Image base) implements Engine {
         @Override
         public List<Result> run(Campaign campaign, List<Task> tasks, Monitor monitor) {
-            ExecutorService pool = Executors.newFixedThreadPool(width);
+            ExecutorService pool = Executors.newFixedThreadPool(threads);
             try {
                 List<CompletableFuture<Result>> results = tasks.stream()
                         .map(task -> CompletableFuture.supplyAsync(
@@ -106,6 +107,11 @@ public final class Search {
         /** The start of a search, with the programs of earlier ones. */
         public static Result initial(List<Program> imported) {
             return new Result(List.of(), new Statistics(), new BitSet(), new Corpus(List.of(), imported), List.of());
+        }
+
+        /** The same with further programs to import, which come first. */
+        public Result startingFrom(List<Program> programs) {
+            return new Result(bugs, statistics, coverage, new Corpus(List.of(), programs).plus(corpus), errors);
         }
 
         /** Task {@code index} of the next round. */

@@ -190,7 +190,7 @@ public final class Session implements Programs.Tester {
     }
 
     private void triage(List<Program> earlier, Outcome outcome) {
-        triage(outcome.program(), () -> bugs.add(earlier, outcome));
+        triage(outcome.program(), () -> bugs.add(earlier, outcome.program(), outcome.failures()));
     }
 
     /** Work on new bugs that keep coming counts against the budget, so that a run on a broken kernel ends soon. */

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,11 +70,11 @@ public final class Bugs {
      *
      * @return its bug, or null if the program has passed
      */
-    public @Nullable Bug add(List<Program> before, Outcome outcome) {
+    public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
         Bug bug = null;
-        for (Failure failure : outcome.failures()) {
+        for (Failure failure : failures) {
             if (bug == null || bug.known()) {
-                Bug next = add(new Finding(before, outcome.program(), failure));
+                Bug next = add(new Finding(before, program, failure));
                 bug = next == null ? bug : next;
             }
             if (failure.crashed()) {

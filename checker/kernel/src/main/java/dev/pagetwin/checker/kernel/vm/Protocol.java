@@ -41,6 +41,10 @@ public final class Protocol {
     /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
     public static final int SAMPLES = 3;
 
+    /** In place of a block's count: it stands for this outcome of the marked branch at its start. */
+    static final int BRANCH_NOT_TAKEN = 1 << 16;
+
+    static final int BRANCH_TAKEN = 2 << 16;
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
     static final int MAX_SETTINGS = 64;
@@ -141,6 +145,8 @@ public final class Protocol {
                         "STALE_DATA = " + STALE_DATA,
                         "STALE_TAG = " + STALE_TAG,
                         "SAMPLES = " + SAMPLES,
+                        "BRANCH_NOT_TAKEN = " + BRANCH_NOT_TAKEN,
+                        "BRANCH_TAKEN = " + BRANCH_TAKEN,
                         "RAM_BASE = " + RAM_BASE,
                         "NO_CALL = " + NO_CALL,
                         "SNAPSHOTS = " + Snapshot.values().length,

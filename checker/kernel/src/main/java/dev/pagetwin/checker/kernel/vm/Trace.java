@@ -5,6 +5,7 @@ import dev.pagetwin.spec.syscall.Observation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -56,6 +57,9 @@ public final class Trace {
      */
     public record Cost(long instructions, long invalidations, long interrupts) {}
 
+    /** One way in which a conditional branch among the marked instructions has gone. */
+    public record Branch(int instruction, boolean taken) {}
+
     /** Blocks of kernel code that had not run since the request began. */
     private record Reached(int call, long[] blocks) {}
 
@@ -72,6 +76,8 @@ public final class Trace {
     private long[] stack = {};
     private long waitStatus;
     private long instructions;
+    private long earlierInstructions;
+    private int earlierReached;
     private End end = End.DONE;
     private String console = "";
 
@@ -88,6 +94,8 @@ public final class Trace {
         reached.addAll(earlier.reached);
         refusedSettings.putAll(earlier.refusedSettings);
         instructions = earlier.instructions;
+        earlierInstructions = instructions;
+        earlierReached = reached.size();
         console = earlier.console;
     }
 
@@ -156,18 +164,51 @@ public final class Trace {
                 .toArray();
     }
 
-    /** Those of some instructions that ran in a call. It must be the first call after a pause, or some may be left out. */
-    public BitSet ranIn(int call, BitSet wanted) {
-        BitSet ran = new BitSet();
-        for (Reached some : reached) {
-            for (int i = 0; some.call() == call && i < some.blocks().length; i++) {
-                long block = some.blocks()[i];
-                for (int at = start(block); at < end(block); at++) {
-                    ran.set(at, wanted.get(at));
-                }
+    /** Adds the kernel instructions that ran since the last pause. */
+    public void addCoverageTo(BitSet ran) {
+        for (Reached some : sincePause()) {
+            for (long block : some.blocks()) {
+                ran.set(start(block), end(block));
             }
         }
-        return ran;
+    }
+
+    private List<Reached> sincePause() {
+        return reached.subList(earlierReached, reached.size());
+    }
+
+    /** The outcomes of marked branches since the last pause. */
+    public List<Branch> branches() {
+        return sincePause().stream()
+                .flatMapToLong(some -> LongStream.of(some.blocks()))
+                .filter(block -> start(block) == end(block))
+                .mapToObj(block -> new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN))
+                .toList();
+    }
+
+    /** The first instruction of each block that ran in the first call after a pause. */
+    public int[] blocks(int call) {
+        return blocksOf(call).mapToInt(Trace::start).toArray();
+    }
+
+    /**
+     * A hash of the way that the first call after a pause took through the marks: of those that ran, and of the outcomes
+     * of their branches. It is 0 only if none ran.
+     */
+    public int path(int call, BitSet marks) {
+        int[] steps = blocksOf(call)
+                .filter(block -> start(block) == end(block)
+                        || marks.get(start(block), end(block)).length() > 0)
+                .mapToInt(Long::hashCode)
+                .sorted()
+                .toArray();
+        return steps.length == 0 ? 0 : Arrays.hashCode(steps) | 1;
+    }
+
+    private LongStream blocksOf(int call) {
+        return sincePause().stream()
+                .filter(some -> some.call() == call)
+                .flatMapToLong(some -> LongStream.of(some.blocks()));
     }
 
     /** The files that {@code observe} has read. */
@@ -188,6 +229,10 @@ public final class Trace {
     /** The number of instructions that the guest ran. */
     public long instructions() {
         return instructions;
+    }
+
+    public long instructionsSincePause() {
+        return instructions - earlierInstructions;
     }
 
     public long waitStatus() {

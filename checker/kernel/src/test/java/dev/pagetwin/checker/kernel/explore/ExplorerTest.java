@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import static dev.pagetwin.checker.kernel.explore.FakeSearch.FEATURES;
+import static dev.pagetwin.checker.kernel.explore.FakeSearch.steps;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -7,15 +9,11 @@ import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.explore.FakeSearch.Run;
 import dev.pagetwin.checker.kernel.explore.Transition.Metric;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
-import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Bugs;
-import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
-import dev.pagetwin.checker.kernel.vm.FakeVm;
-import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -31,41 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Breadth-first searches of fake kernels. */
 class ExplorerTest {
-    private static final Capabilities FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
-
-    private record Run(Exploration search, List<Bug> bugs) {
-        List<Change> changes() {
-            return search.behaviour().changes();
-        }
-
-        Bug blamed() {
-            assertThat(bugs).singleElement().matches(Bug::isNew);
-            return bugs.get(0);
-        }
-    }
-
-    /** {@code base} may be null. The patch has changed the code of some calls. */
     private static Run explore(String patched, String base, int depth, int threads, CallType... changed) {
-        BitSet marks = new BitSet();
-        Stream.of(changed).forEach(type -> marks.set(FakeVm.firstInstruction(type)));
-        FakeKernel tested = FakeKernel.parse(patched);
-        FakeKernel unpatched = base == null ? null : FakeKernel.parse(base);
-        Runner runner = new Runner(tested);
-        Judge judge =
-                new Judge(runner, FEATURES, base == null ? null : new Runner(unpatched), marks, List.of(), Stop.NEVER);
-        Bugs bugs = new Bugs(judge, new Bugs.Listener() {}, List.of());
-        Explorer explorer = new Explorer(
-                new Kernels(FEATURES, marks, tested, unpatched),
-                new Explorer.Triage(runner, bugs),
-                new Quiet(),
-                threads);
-        return new Run(explorer.explore(Root.all(FEATURES).subList(0, 1), depth), bugs.all());
-    }
-
-    private static List<CallType> steps(Transition transition) {
-        return Stream.concat(transition.from().steps().stream(), Stream.of(transition.call()))
-                .map(Call::type)
-                .toList();
+        return FakeSearch.of(patched, base, changed).explore(depth, threads);
     }
 
     @Test
@@ -97,10 +62,7 @@ class ExplorerTest {
         Run three = explore(patched, "", 2, 3, CallType.MUNMAP);
         assertThat(one.changes()).isNotEmpty();
         assertThat(one.blamed()).isEqualTo(three.blamed());
-        assertThat(one.search())
-                .usingRecursiveComparison()
-                .ignoringFields("statistics")
-                .isEqualTo(three.search());
+        assertThat(one.result()).isEqualTo(three.result());
     }
 
     @Test
@@ -109,7 +71,7 @@ class ExplorerTest {
         assertThat(run.blamed().finding().program().calls())
                 .extracting(Call::type)
                 .endsWith(CallType.COLD, CallType.PAGEOUT, CallType.READ);
-        assertThat(run.search().depth()).isZero();
+        assertThat(run.search().levels()).isEmpty();
     }
 
     @Test
@@ -160,6 +122,22 @@ class ExplorerTest {
     }
 
     @Test
+    void whatCompactionCountsAndCostsIsNoChange() {
+        Run run = explore("count made_up on compact; slow 20000 on compact", "", 1, 1, CallType.COMPACT);
+        assertThat(run.search().count(Result.COMPARED)).isGreaterThan(1);
+        assertThat(run.changes()).isEmpty();
+        assertThat(run.search().costs()).isEmpty();
+    }
+
+    @Test
+    void aCostThatADisturbanceEndsIsNoChange() {
+        assertThat(explore("undisturbed-slow 20000 on fork", "", 1, 1, CallType.FORK)
+                        .search()
+                        .costs())
+                .isEmpty();
+    }
+
+    @Test
     void aCrashOfTheBaseIsCountedAndNotExpanded() {
         String kernel = "warning made_up on mlock";
         Run run = explore(kernel, kernel, 2, 2, CallType.MUNLOCK);
@@ -195,8 +173,7 @@ class ExplorerTest {
         assertThat(roots).allMatch(root -> root.program().equals(root.program().defined()));
         Set<CallType> made = roots.stream()
                 .flatMap(root -> Stream.of("pin", "uffd.register", "fork child=B")
-                        .map(call -> new State(root, root.program(), 0, List.of(), null, null)
-                                .then(List.of(Call.parse(call))))
+                        .map(call -> new State(root, root.program(), 0, List.of(), "").then(List.of(Call.parse(call))))
                         .flatMap(path -> new Alphabet(FEATURES, root, path).all().stream()))
                 .map(Call::type)
                 .collect(Collectors.toSet());
@@ -209,27 +186,12 @@ class ExplorerTest {
     @Test
     void aRootThatTheKernelLacksIsNamed() {
         Capabilities kernel = FEATURES.without(Feature.BRD, "none");
-        Explorer explorer = new Explorer(
-                new Kernels(kernel, new BitSet(), FakeKernel.CORRECT, null),
-                new Explorer.Triage(new Runner(FakeKernel.CORRECT), new Bugs(null, null, List.of())),
-                new Quiet(),
-                1);
+        FakeSearch fake = FakeSearch.of("", null);
+        Kernels kernels = new Kernels(kernel, new BitSet(), FakeKernel.CORRECT, null);
+        Explorer explorer = new Explorer(kernels, Engine.threads(kernels, 1, fake), fake.triage(), fake);
         List<Root> onBrd = Root.all(kernel).stream()
                 .filter(root -> root.name().equals("mthp"))
                 .toList();
         assertThat(explorer.explore(onBrd, 1).skippedRoots()).containsExactly(Map.entry("mthp", "needs swap on brd"));
-    }
-
-    private static final class Quiet implements Explorer.Monitor {
-        @Override
-        public boolean requested() {
-            return false;
-        }
-
-        @Override
-        public void stage(double share) {}
-
-        @Override
-        public void progress(String doing, long done, long all) {}
     }
 }

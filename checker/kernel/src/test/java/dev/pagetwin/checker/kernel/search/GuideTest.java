@@ -49,7 +49,7 @@ class GuideTest {
     }
 
     @Test
-    void aPatchGetsMostOfTheWorkHoweverCommonItsCodeIs() {
+    void aPatchGetsAllTheWorkHoweverCommonItsCodeIs() {
         marks.set(10);
         run(1, 10, 20, 30);
         run(100, 10, 10, 10);
@@ -59,7 +59,7 @@ class GuideTest {
             aimed += entry.instructions().contains(10) ? 1 : 0;
             guide.put(entry.attended(1));
         }
-        assertThat(aimed).isBetween(60, 90);
+        assertThat(aimed).isEqualTo(100);
     }
 
     @Test

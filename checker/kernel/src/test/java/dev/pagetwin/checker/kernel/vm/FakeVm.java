@@ -108,12 +108,14 @@ public final class FakeVm implements Vm {
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug.effect());
-                instructions += bug.effect() == Effect.SLOW ? bug.amount() : 0;
+                boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
+                instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
                     events.merge(bug.subject(), bug.amount(), Integer::sum);
                 }
             }
             pages.make(calls.get(index));
+            branch(answer, index, calls.get(index).type(), striking.getOrDefault(index, List.of()));
             events.merge("pgfault", calls.get(index).type().access() ? 1 : 0, Integer::sum);
             if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
@@ -130,6 +132,16 @@ public final class FakeVm implements Vm {
                 .forEach(armed::add);
         state = new State(strikes, armed, false);
         return answer.ending(Protocol.Message.READY);
+    }
+
+    private void branch(Answer answer, int index, CallType type, List<SeededBug> striking) {
+        for (SeededBug bug : kernel.bugs()) {
+            if (bug.effect() == Effect.BRANCH
+                    && bug.trigger().get(bug.trigger().size() - 1).type() == type) {
+                long outcome = striking.contains(bug) ? Protocol.BRANCH_TAKEN : Protocol.BRANCH_NOT_TAKEN;
+                answer.send(Protocol.Message.COVERAGE, index, outcome << Integer.SIZE | firstInstruction(type));
+            }
+        }
     }
 
     private static void observe(

@@ -52,7 +52,11 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         /** The same, but only in a program that never sleeps. */
         UNDISTURBED_COUNT,
         /** The call takes so many more instructions. */
-        SLOW
+        SLOW,
+        /** The same, but only in a program that never sleeps. */
+        UNDISTURBED_SLOW,
+        /** The type of the call has a marked branch, which is taken only then. This is no bug. */
+        BRANCH
     }
 
     static SeededBug parse(String text) {

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.build;
 
+import dev.pagetwin.checker.host.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +19,14 @@ import java.util.Set;
 public record Build(Path directory, String sourceRoot, Set<String> inputs, List<String> notes, int compiled) {
     public Path image() {
         return directory.resolve("Image");
+    }
+
+    public byte[] imageBytes() {
+        try {
+            return Files.readAllBytes(image());
+        } catch (IOException e) {
+            throw Directories.failed(image(), e);
+        }
     }
 
     public Path vmlinux() {

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.csource.SourceFile;
 import dev.pagetwin.checker.csource.SourceFunction;
 import dev.pagetwin.checker.csource.Token;
 import dev.pagetwin.checker.csource.Unit;
+import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
@@ -94,6 +95,15 @@ public final class PatchCoverage {
                 .filter(plan -> SourceFile.isSource(plan.file.path()))
                 .forEach(plan -> aim(plan).instructions().forEach(marks::set));
         return marks;
+    }
+
+    /** The branch instructions of the changed conditions. Throws {@link SetupException} if a tool fails. */
+    public BitSet branches(Stacks stacks) {
+        ChangedConditions conditions = new ChangedConditions(tree, table);
+        plans.stream()
+                .filter(plan -> !plan.deletion && SourceFile.isSource(plan.file.path()))
+                .forEach(plan -> plan.sites.forEach(site -> conditions.add(plan.file.path(), site.line)));
+        return conditions.branches(stacks);
     }
 
     /** The compiler often merges error paths, and such a hunk is somewhere in its function. */

@@ -3,9 +3,13 @@ package dev.pagetwin.checker.linux.coverage;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.linux.build.Build;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,15 +19,19 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Adds file and line to the frames of a kernel's report, such as {@code unuse_pte+0x1c/0x2a0}. */
+/** Finds the source of instructions, and adds file and line to the frames of a kernel's report, such as {@code unuse_pte+0x1c/0x2a0}. */
 public final class Stacks {
     private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
             + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
             + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
     private static final Pattern PC = Pattern.compile("pc : (\\S+)");
     private static final int INSTRUCTION_BYTES = 4;
+
+    /** They must fit on a command line. */
+    private static final int ADDRESSES_PER_RUN = 20_000;
 
     /** {@code size} reaches to the next symbol, as in kallsyms. */
     private record Symbol(long address, long size) {}
@@ -64,6 +72,42 @@ public final class Stacks {
             // The failure matters more than its line numbers.
             return report + "\nno line numbers: " + e.getMessage();
         }
+    }
+
+    /**
+     * The conditional branches in the functions that have one of some instructions, all numbered as by {@link
+     * Trace#instruction}. Each comes with its place, such as {@code mm/rmap.c:12}, and those where it was inlined.
+     */
+    Map<Integer, List<String>> branchesNear(BitSet instructions) {
+        if (symbols.isEmpty()) {
+            readSymbols();
+        }
+        ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        long text = symbols.getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
+        List<Long> branches = symbols.values().stream()
+                .flatMap(List::stream)
+                .filter(one -> 0 <= one.address - text && one.address - text + one.size <= image.limit())
+                .filter(one -> !instructions
+                        .get(Trace.instruction(one.address), Trace.instruction(one.address + one.size))
+                        .isEmpty())
+                .flatMapToLong(one ->
+                        LongStream.range(0, one.size / INSTRUCTION_BYTES).map(i -> one.address + i * INSTRUCTION_BYTES))
+                .filter(address -> isConditionalBranch(image.getInt((int) (address - text))))
+                .boxed()
+                .toList();
+        Map<Integer, List<String>> places = new HashMap<>();
+        for (int i = 0; i < branches.size(); i += ADDRESSES_PER_RUN) {
+            sources(Set.copyOf(branches.subList(i, Math.min(branches.size(), i + ADDRESSES_PER_RUN))))
+                    .forEach((address, inlined) -> places.put(
+                            Trace.instruction(address),
+                            inlined.stream().map(Source::place).toList()));
+        }
+        return places;
+    }
+
+    /** B.cond, or CBZ, CBNZ, TBZ or TBNZ. */
+    private static boolean isConditionalBranch(int instruction) {
+        return (instruction & 0xff000010) == 0x54000000 || (instruction & 0x7c000000) == 0x34000000;
     }
 
     private static String annotate(MatchResult frame, List<Source> inlined) {

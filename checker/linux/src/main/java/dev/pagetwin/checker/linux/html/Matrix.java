@@ -10,6 +10,7 @@ import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +28,7 @@ final class Matrix {
     }
 
     private final Map<Transition, String> changed = new IdentityHashMap<>();
-    private final Map<State, List<Transition>> byState = new IdentityHashMap<>();
+    private final Map<State, List<Transition>> byState = new HashMap<>();
 
     /** Each text is stored once, and named by its index. */
     private final Map<String, Integer> texts = new LinkedHashMap<>();
@@ -42,8 +43,11 @@ final class Matrix {
                         .ifPresent(difference -> changed.put(one, difference.toString()));
             }
         }
+        // If the patch fixes a possible security bug, any program that the base has not run may show it.
+        boolean fixes = search.ofBase().stream().anyMatch(one -> one.failure().sensitive());
         search.transitions().stream()
                 .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
+                .filter(one -> !fixes || one.result() != Transition.Result.PASSED)
                 .forEach(one -> byState.computeIfAbsent(one.from(), any -> new ArrayList<>())
                         .add(one));
     }
@@ -55,8 +59,9 @@ final class Matrix {
     }
 
     private JsonObject root(Root root, List<State> states) {
-        List<State> own =
-                states.stream().filter(state -> state.root().equals(root)).toList();
+        List<State> own = states.stream()
+                .filter(state -> state.root().equals(root) && byState.containsKey(state))
+                .toList();
         return Json.object(
                 "name", root.name(), "program", root.program().toString(), "states", Json.array(own, this::state));
     }

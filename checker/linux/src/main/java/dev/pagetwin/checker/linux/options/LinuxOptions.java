@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --linux}. */
 public final class LinuxOptions {
-    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov"};
+    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov", "--no-functional-change"};
 
     @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
     private @Nullable Path config;
@@ -26,6 +26,9 @@ public final class LinuxOptions {
 
     @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
     private @Nullable Path lcov;
+
+    @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
+    private boolean noFunctionalChange;
 
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
@@ -51,6 +54,7 @@ public final class LinuxOptions {
                 failUnder,
                 lcov,
                 verbose,
-                kernel.failFast());
+                kernel.failFast(),
+                noFunctionalChange);
     }
 }

@@ -2,9 +2,12 @@ package dev.pagetwin.checker.linux.run;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import dev.pagetwin.checker.kernel.explore.AimedSearch;
 import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.kernel.explore.CostChange;
 import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.explore.Exploration.Level;
+import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.explore.Root;
 import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
@@ -16,35 +19,48 @@ import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Says what a breadth-first search has tested, and what a patch changes.
  *
- * @param compared whether there was a base
- * @param aimed whether the last level left out the calls that do not run the patch
+ * @param aimed whether it was an {@link AimedSearch}
  */
-record ExploreReport(Exploration search, ExploreRequest request, boolean compared, boolean aimed) {
+record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean aimed) {
+    private static final String LEFT_OUT = "left out";
     private static final int CHANGES_SHOWN = 6;
     private static final int COSTS_SHOWN = 6;
     private static final int NAMES_SHOWN = 6;
 
-    /** {@code culprit} names the patch that causes a change. */
-    void addTo(KernelSummary summary, Function<Change, String> culprit) {
+    /**
+     * What becomes of a behaviour change.
+     *
+     * @param strict whether it is a failure
+     * @param culprit names the patch that causes it
+     */
+    record Policy(boolean strict, BiFunction<Kernels, Change, String> culprit) {}
+
+    void addTo(KernelSummary summary) {
         describe(summary);
         summary.add(test());
         List<Change> changes = search.behaviour().changes();
-        List<String> culprits = changes.stream().map(culprit).toList();
+        List<String> culprits = changes.stream()
+                .map(change -> policy.culprit().apply(kernels, change))
+                .toList();
         for (int i = 0; i < changes.size(); i++) {
             Change change = changes.get(i);
             List<String> details = details(change, culprits.get(i));
             List<String> lines = new ArrayList<>(Wrap.words("changed   ", headline(change)));
             lines.addAll(details);
-            if (request.noFunctionalChange()) {
+            if (policy.strict()) {
                 summary.add(TestResult.of("behaviour change " + (i + 1), Verdict.FAIL, headline(change))
                         .withSignature(change.signature())
                         .withDetail(String.join("\n", details)));
@@ -61,34 +77,95 @@ record ExploreReport(Exploration search, ExploreRequest request, boolean compare
     private void describe(KernelSummary summary) {
         summary.line(
                 "explored",
-                Phrases.count(search.states(), "state") + " and "
-                        + Phrases.count(search.transitions().size(), "transition") + " from "
-                        + Phrases.count(search.roots().size(), "root") + ", to depth " + search.depth());
+                Phrases.count(search.transitions().size(), "transition") + " in "
+                        + Phrases.count(search.expanded().size(), "state") + " from "
+                        + Phrases.count(search.roots().size(), "root") + ", to depth " + search.depth()
+                        + (aimed ? "" : "; " + Phrases.count(search.states(), "state") + " seen"));
         summary.detail("roots", search.roots().stream().map(Root::name).collect(Collectors.joining(", ")));
         long open = search.transitions().stream().filter(Transition::open).count();
         summary.detail("open", Phrases.count(open, "transition") + " that the specification does not judge");
-        summary.line(
+        BiConsumer<String, String> row = aimed ? summary::detail : summary::line;
+        row.accept(
                 "leaks",
                 Phrases.count(search.statistics().get("programs"), "program") + " checked, with "
                         + Phrases.count(search.statistics().get("injected failures"), "injected failure"));
-        if (request.depth() > 1) {
-            summary.line("left out", "before the last call, all but those that build states");
+        if (search.levels().isEmpty()) {
+            summary.line(LEFT_OUT, "the rest, after a failure or an interrupt");
+        } else if (aimed) {
+            describeAim(summary);
+        } else {
+            describeLevels(summary);
         }
-        if (aimed) {
+        long missed = search.count(Result.MISSED_PATCH);
+        if (missed > 0) {
             summary.line(
-                    "left out",
-                    "the effects of " + Phrases.count(search.count(Result.MISSED_PATCH), "last call")
-                            + " that did not run the patch");
+                    LEFT_OUT, "the effects of " + Phrases.count(missed, "last call") + " that did not run the patch");
         }
-        summary.line("left out", "races");
-        count(summary, "left out", search.count(Result.ABANDONED), " that ended early");
-        count(summary, "left out", search.behaviour().timed(), " whose differences depend on timing or on page frames");
+        long capped = search.statistics().get(Exploration.CAPPED);
+        if (capped > 0) {
+            summary.line(
+                    LEFT_OUT,
+                    "in " + Phrases.count(capped, "call") + ", injected failures after the first "
+                            + Exploration.MAX_INJECTIONS);
+        }
+        count(summary, LEFT_OUT, search.count(Result.ABANDONED), " that ended early");
+        count(summary, LEFT_OUT, search.behaviour().timed(), " whose differences depend on timing or on page frames");
         count(summary, "failed", search.count(Result.FAILED), "; not expanded");
         count(summary, "failed", search.count(Result.FAILED_PRIVATELY), ", kept private and not expanded");
         search.skippedRoots().forEach((root, reason) -> {
             summary.add(TestResult.of("root " + root, Verdict.SKIP, reason));
             summary.line(KernelSummary.SKIPPED, "root " + root + ": " + reason);
         });
+    }
+
+    private void describeLevels(KernelSummary summary) {
+        if (search.depth() > 1) {
+            summary.line(LEFT_OUT, "before the last call, all but those that build states");
+        }
+        summary.line(LEFT_OUT, "races");
+    }
+
+    private void describeAim(KernelSummary summary) {
+        if (kernels.marked()) {
+            summary.line(
+                    LEFT_OUT,
+                    "after depth 1, calls not known to reach the patch, except "
+                            + String.format(
+                                    Locale.ROOT, "%,d", search.statistics().get(Exploration.SAMPLED)));
+            Set<String> missed =
+                    new LinkedHashSet<>(search.roots().stream().map(Root::name).toList());
+            search.transitions().stream()
+                    .filter(one -> one.ranPatch() && one.from().depth() >= 0)
+                    .forEach(one -> missed.remove(one.from().root().name()));
+            if (!missed.isEmpty()) {
+                summary.line(LEFT_OUT, "at depth 3, the roots in which no call ran it: " + String.join(", ", missed));
+            }
+        }
+        for (Level level : search.levels()) {
+            int untouched = level.states() - level.finished() - level.begun();
+            if (!level.complete()) {
+                summary.line(
+                        LEFT_OUT,
+                        "for the budget, at depth " + level.depth() + ": "
+                                + (level.begun() == 0 ? "" : "some calls in " + Phrases.count(level.begun(), "state"))
+                                + (level.begun() == 0 || untouched == 0 ? "" : ", and ")
+                                + (untouched == 0 ? "" : "all calls in " + Phrases.count(untouched, "state")));
+            }
+        }
+        if (search.levels().size() == 1) {
+            summary.line(LEFT_OUT, "for the budget, after depth 1: an unknown number of states");
+        }
+        summary.detail(LEFT_OUT, "before the last call, all but those that build states or run the patch");
+        leftOutOf(summary, "the leak check", Exploration.UNCHECKED);
+        leftOutOf(summary, "injected failures", Exploration.UNINJECTED);
+    }
+
+    private void leftOutOf(KernelSummary summary, String test, String counter) {
+        long kinds = search.statistics().get(counter);
+        if (kinds > 0) {
+            summary.line(
+                    LEFT_OUT, "for the budget: " + test + " in " + Phrases.count(kinds, "kind") + " of transition");
+        }
     }
 
     private static void count(KernelSummary summary, String label, long transitions, String text) {
@@ -99,25 +176,53 @@ record ExploreReport(Exploration search, ExploreRequest request, boolean compare
 
     private TestResult test() {
         return search.expanded().isEmpty()
-                ? TestResult.of("search", Verdict.INCONCLUSIVE, "no root could be explored")
-                : TestResult.of("search", Verdict.PASS, "reached depth " + search.depth());
+                ? TestResult.of("exploration", Verdict.INCONCLUSIVE, "no root could be explored")
+                : TestResult.of("exploration", Verdict.PASS, "reached depth " + search.depth());
     }
 
     private String claim() {
-        int most = search.transitions().stream()
-                .collect(Collectors.groupingBy(Transition::from, Collectors.counting()))
-                .values()
-                .stream()
-                .mapToInt(Long::intValue)
-                .max()
-                .orElse(0);
         int changes = search.behaviour().changes().size();
+        List<String> parts = new ArrayList<>(aimed ? aimedLevels() : List.of(everyCall(search.depth())));
+        if (kernels.marked()) {
+            parts.add(Phrases.count(search.ranPatch(), "transition") + " ran the patch");
+        }
+        Exploration.Branches branches = search.branches();
+        if (branches.ran() > 0) {
+            parts.add(branches.bothWays() + " of " + branches.ran() + " changed branch"
+                    + (branches.ran() == 1 ? "" : "es") + " that ran went both ways");
+        }
+        if (kernels.compared()) {
+            parts.add((changes == 0 ? "no behaviour change" : Phrases.count(changes, "behaviour change"))
+                    + (aimed
+                            ? " in the " + Phrases.count(search.count(Result.COMPARED), "transition") + " compared"
+                            : ""));
+        }
+        return String.join("; ", parts);
+    }
+
+    private String everyCall(int depth) {
+        Map<String, Long> calls = search.transitions().stream()
+                .filter(one -> 0 <= one.from().depth() && one.from().depth() < depth)
+                .collect(Collectors.groupingBy(one -> one.from().key(), Collectors.counting()));
+        long most = calls.values().stream().mapToLong(Long::longValue).max().orElse(0);
         return "every one of up to " + Phrases.count(most, "call") + " in each of "
-                + Phrases.count(search.expanded().size(), "state") + ", to depth " + search.depth()
-                + (aimed ? "; " + Phrases.count(search.ranPatch(), "transition") + " ran the patch" : "")
-                + (!compared
-                        ? ""
-                        : changes == 0 ? "; no behaviour change" : "; " + Phrases.count(changes, "behaviour change"));
+                + Phrases.count(calls.size(), "state") + ", to depth " + depth;
+    }
+
+    private List<String> aimedLevels() {
+        List<String> parts = new ArrayList<>();
+        for (Level level : search.levels()) {
+            int visited = level.finished() + level.begun();
+            if (level.depth() == 1 && level.complete()) {
+                parts.add(everyCall(1));
+            } else if (visited > 0) {
+                parts.add((level.complete() ? "all calls" : "some calls")
+                        + (level.depth() > 1 && kernels.marked() ? " known to reach the patch in " : " in ")
+                        + (visited == level.states() ? "" : String.format(Locale.ROOT, "%,d of ", visited))
+                        + Phrases.count(level.states(), "state") + " at depth " + level.depth());
+            }
+        }
+        return parts;
     }
 
     private static String headline(Change change) {
@@ -169,8 +274,17 @@ record ExploreReport(Exploration search, ExploreRequest request, boolean compare
                 "expanded", search.expanded().size(),
                 "transitions", search.transitions().size(),
                 "ranPatch", search.ranPatch(),
+                "compared", search.count(Result.COMPARED),
+                "levels", Json.array(search.levels(), ExploreReport::json),
+                "branches", search.branches().ran(),
+                "branchesBothWays", search.branches().bothWays(),
                 "behaviourChanges", Json.array(changes, change -> json(change, culprits.get(changes.indexOf(change)))),
                 "costChanges", Json.array(search.costs(), ExploreReport::json));
+    }
+
+    private static JsonObject json(Level level) {
+        return Json.object(
+                "depth", level.depth(), "states", level.states(), "finished", level.finished(), "begun", level.begun());
     }
 
     private static JsonObject json(Change change, String culprit) {

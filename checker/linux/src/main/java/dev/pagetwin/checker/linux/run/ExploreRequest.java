@@ -10,9 +10,8 @@ import java.util.List;
  *
  * @param depth the number of calls after a root, at least 1
  * @param roots their names; empty for all
- * @param noFunctionalChange whether a behaviour change is a failure
  */
-public record ExploreRequest(int depth, List<String> roots, boolean noFunctionalChange) {
+public record ExploreRequest(int depth, List<String> roots) {
     /** Throws {@link BadInput} if a root does not exist. */
     public ExploreRequest {
         for (String name : roots) {

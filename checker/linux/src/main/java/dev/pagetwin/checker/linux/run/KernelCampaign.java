@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The search of a check, with what outlives it: the corpus in the cache, and the checkpoint of {@code --resume}. */
@@ -30,12 +29,8 @@ final class KernelCampaign {
     private final boolean resumed;
     private @Nullable String problem;
 
-    /**
-     * Throws {@link BadInput} if the saved campaign is another one, or none can be saved.
-     *
-     * @param probes programs that reach the patch
-     */
-    KernelCampaign(Campaign fresh, List<Program> probes, SearchSettings settings, RunContext context) {
+    /** Throws {@link BadInput} if the saved campaign is another one, or none can be saved. */
+    KernelCampaign(Campaign fresh, SearchSettings settings, RunContext context) {
         this.context = context;
         Path resume = settings.resume();
         file = resume == null ? null : new CheckpointFile(resume, fresh);
@@ -47,11 +42,7 @@ final class KernelCampaign {
             List<Program> imported = settings.seeded() ? List.of() : read(corpus, problems);
             problem = problems.isEmpty() ? null : problems.get(0);
             start = new Checkpoint(
-                    fresh.seed(),
-                    settings.seeded(),
-                    settings.width(context),
-                    Search.Result.initial(
-                            Stream.concat(probes.stream(), imported.stream()).toList()));
+                    fresh.seed(), settings.seeded(), settings.width(context), Search.Result.initial(imported));
             origin = origin(settings.seeded(), imported.size());
         } else {
             Integer threads = context.threads();
@@ -62,7 +53,7 @@ final class KernelCampaign {
                     Locale.ROOT,
                     "resumed after %,d calls; the cache is %s",
                     saved.result().statistics().get("calls"),
-                    saved.seeded() ? "not used (--seed)" : "updated");
+                    saved.seeded() ? "not used, since the seed is fixed" : "updated");
         }
         campaign = fresh.withSeed(start.seed());
         // Even the first round can only be repeated with this seed and corpus.
@@ -73,7 +64,7 @@ final class KernelCampaign {
 
     private static String origin(boolean seeded, int imported) {
         if (seeded) {
-            return "started empty; the cache is not used (--seed)";
+            return "the cache is not used, since the seed is fixed";
         }
         return imported == 0
                 ? "started empty; the cache had no programs"
@@ -143,7 +134,7 @@ final class KernelCampaign {
         }
         String text = problem;
         if (text != null) {
-            summary.problem(corpus.file(), text);
+            summary.problem(corpus.file() + ": " + text);
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.cex.Counterexample;
+import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.BadInput;
@@ -11,11 +12,24 @@ public sealed interface KernelInput {
 
     String name();
 
+    /** As a file has it. */
+    String text();
+
     /** A program of system calls. */
-    record Calls(String name, KernelCex cex) implements KernelInput {}
+    record Calls(String name, KernelCex cex) implements KernelInput {
+        @Override
+        public String text() {
+            return cex.print();
+        }
+    }
 
     /** Steps of the step-level specification. */
-    record Steps(String name, Counterexample cex) implements KernelInput {}
+    record Steps(String name, Counterexample cex) implements KernelInput {
+        @Override
+        public String text() {
+            return Counterexamples.print(cex);
+        }
+    }
 
     static Calls readCalls(Path file) {
         KernelInput input = read(file);

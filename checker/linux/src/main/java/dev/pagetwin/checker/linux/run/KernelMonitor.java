@@ -48,10 +48,10 @@ final class KernelMonitor implements Search.Monitor {
         report(0);
     }
 
-    /** Deletes the saved failures, once the final ones are written. */
-    synchronized void end(Search.Result result) {
+    /** Deletes the saved failures, once the final ones are written. Unless the search was {@code whole}, some have none. */
+    synchronized void end(boolean whole) {
         interim.removeIf(KernelMonitor::delete);
-        if (result.errors().isEmpty()) {
+        if (whole) {
             unshrunk.removeIf(KernelMonitor::delete);
         }
     }

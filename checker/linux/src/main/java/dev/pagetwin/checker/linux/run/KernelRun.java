@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.explore.Change;
+import dev.pagetwin.checker.kernel.campaign.Journal;
+import dev.pagetwin.checker.kernel.explore.AimedSearch;
 import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.kernel.explore.Explorer;
-import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -14,6 +14,7 @@ import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Bug;
@@ -33,6 +34,7 @@ import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,16 +42,27 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link KernelTarget}. Results accumulate, so that a failure of QEMU loses none. */
 final class KernelRun {
+    /** The budget of a search with random programs alone, and the most that they get for lines that have not run. */
     static final long DEFAULT_CALLS = 100_000;
+
+    /** The budget for a patch, in the work of average calls. */
+    static final long PATCH_CALLS = 40_000;
+
+    /** Only random programs have races and most settings, so they get at least this part of it. */
+    private static final int RANDOM_PERCENT = 25;
+
+    /** The most sessions in a round of a search that has to repeat on any machine. */
+    private static final int FIXED_SESSIONS = 8;
 
     /** The name of the test that fails if the kernel crashes with no program running. */
     static final String BOOT = "boot";
@@ -63,6 +76,15 @@ final class KernelRun {
      */
     record Done(RunResult result, @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions) {}
 
+    /**
+     * What the check of a tree needs beyond that of a kernel.
+     *
+     * @param cache a directory for what is known about the base
+     * @param seed that of the breadth-first search
+     * @param incomplete whether changed lines that did not run are worth a longer search
+     */
+    record Tree(Path cache, long seed, ExploreReport.Policy policy, Predicate<BitSet> incomplete) {}
+
     private final KernelTarget target;
     private final RunContext context;
     private final Runner runner;
@@ -73,6 +95,9 @@ final class KernelRun {
     private final Judge judge;
     private final Map<String, Finding> regressions = new LinkedHashMap<>();
     private final List<Bug> reported = new ArrayList<>();
+
+    /** The replayed counterexamples that pass, and run the patch. */
+    private final List<KernelInput> reachingPatch = new ArrayList<>();
 
     private KernelRun(
             KernelTarget target,
@@ -174,44 +199,147 @@ final class KernelRun {
         return campaign.kernel();
     }
 
-    /** Replays and searches. The default search is doubled if its coverage is {@code incomplete}. */
-    void check(Predicate<BitSet> incomplete) {
-        List<Program> probes = Probe.reaching(runner, features(), target.vm().marks());
-        KernelCampaign state = new KernelCampaign(campaign, probes, target.search(), context);
-        OverallProgress.stage(context, context.budget().time() == null ? 0.1 : 0.02);
-        List<TestResult> replayed =
-                replayAll(target.regressions().stream().map(KernelInput::read).toList(), true);
-        summary.replayed(replayed);
-        if (failedFast()) {
-            summary.line(KernelSummary.SKIPPED, "the search, because of --fail-fast");
+    /** Replays, and searches with random programs. */
+    void check() {
+        AtRandom random = new AtRandom(false);
+        if (replayRegressions()) {
+            Long steps = context.budget().steps();
+            OverallProgress.stage(context, 1);
+            random.search(steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE);
+            random.report();
+        }
+    }
+
+    /** Replays, searches breadth-first, and gives the rest of the budget to random programs. */
+    void check(Tree tree) {
+        AtRandom random = new AtRandom(context.budget().time() == null);
+        if (!replayRegressions()) {
             return;
         }
+        BreadthFirst run = breadthFirst();
+        Journal ofBase = run.ofBase(tree.cache());
+        Exploration search;
+        try {
+            search = search(tree, run, ofBase, random);
+        } finally {
+            // Also if QEMU has failed since.
+            if (random.begun()) {
+                random.report();
+            }
+        }
+        if (!random.begun()) {
+            summary.line(KernelSummary.SKIPPED, "random programs, because of --fail-fast");
+        }
+        if (regressions.isEmpty()) {
+            findFixed(search.ofBase(), ofBase::passes);
+        }
+    }
+
+    private Exploration search(Tree tree, BreadthFirst run, Journal ofBase, AtRandom random) {
+        boolean timed = context.budget().time() != null;
         Long steps = context.budget().steps();
-        long calls = steps != null ? steps : context.budget().time() == null ? DEFAULT_CALLS : Long.MAX_VALUE;
-        KernelMonitor monitor = new KernelMonitor(context, failures, state::save);
-        Search.Engine engine = engine(state.start().width());
-        // After the search of a patch, that of its base or a second one may follow.
-        OverallProgress.stage(context, target.base() == null ? 1 : 0.7);
-        Search.Result search = search(state.campaign(), state.start().result(), calls, engine, monitor);
-        if (context.budget().equals(Budget.DEFAULT)
-                && !monitor.enough()
-                && regressions.isEmpty()
-                && search.errors().isEmpty()
-                && search.bugs().stream().allMatch(Bug::known)
-                && incomplete.test(runner.coverage())) {
-            summary.detail("budget", "doubled for changed lines that the search had not reached");
-            OverallProgress.stage(context, 0.7);
-            search = search(state.campaign(), search, 2 * calls, engine, monitor);
+        long budget = steps == null ? PATCH_CALLS : Math.min(steps, Long.MAX_VALUE / 1000);
+        long reserved = Math.max(1, budget * RANDOM_PERCENT / 100);
+        AimedSearch.Plan plan =
+                new AimedSearch.Plan(budget - reserved, tree.policy().strict() ? budget : 0, tree.seed());
+        Predicate<List<Program>> interlude = waysIn -> {
+            random.startFrom(waysIn);
+            if (!timed) {
+                OverallProgress.stage(context, 0.2);
+                random.search(reserved);
+            }
+            return !(target.failFast() && random.failed());
+        };
+        Exploration search = explore(run, tree.policy(), true, triage -> run.aimed(plan, ofBase, triage, interlude));
+        if (!failedFast()) {
+            OverallProgress.stage(context, 0.8);
+            random.search(timed ? Long.MAX_VALUE : reserved + search.unspent());
+            random.extend(tree.incomplete());
         }
-        search.errors().stream().distinct().forEach(error -> summary.add(guestError(error, context)));
-        if (search.errors().isEmpty() && context.stop().requested()) {
-            summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
+        return search;
+    }
+
+    /** The search with random programs. It can go on after other work. */
+    private final class AtRandom {
+        private final KernelCampaign state = new KernelCampaign(campaign, target.search(), context);
+        private final boolean repeats;
+        private Search.Result result = state.start().result();
+        private @Nullable KernelMonitor monitor;
+        private long given;
+
+        /** If it {@code repeats}, the result does not depend on the number of threads. */
+        AtRandom(boolean repeats) {
+            this.repeats = repeats;
         }
-        report(search.bugs());
-        state.describe(summary);
-        summary.searched(state.campaign(), search);
-        monitor.end(search);
-        monitor.unshrunk().forEach(summary::unshrunk);
+
+        /** A resumed search has had these programs. */
+        void startFrom(List<Program> programs) {
+            result = result.statistics().get(Statistics.SESSIONS) > 0 ? result : result.startingFrom(programs);
+        }
+
+        /** Goes on up to so many calls in all. The time of --for starts with the first. */
+        void search(long calls) {
+            KernelMonitor used = monitor == null ? new KernelMonitor(context, failures, state::save) : monitor;
+            monitor = used;
+            given = calls;
+            int width = state.start().width();
+            // Of two sessions that run at a time, either may be the first to fail.
+            Search.Engine engine =
+                    repeats ? engine(FIXED_SESSIONS, target.failFast() ? 1 : width) : engine(width, width);
+            used.begin(result, calls);
+            result = Search.run(state.campaign(), result, calls, engine, used);
+            runner.coverage().or(result.coverage());
+        }
+
+        /** The default search is doubled, up to {@link #DEFAULT_CALLS}, while its coverage is {@code incomplete}. */
+        void extend(Predicate<BitSet> incomplete) {
+            while (given < DEFAULT_CALLS
+                    && context.budget().equals(Budget.DEFAULT)
+                    && !context.stop().requested()
+                    && regressions.isEmpty()
+                    && result.errors().isEmpty()
+                    && result.bugs().stream().allMatch(Bug::known)
+                    && incomplete.test(runner.coverage())) {
+                OverallProgress.stage(context, 0.5);
+                search(Math.min(2 * given, DEFAULT_CALLS));
+                summary.detail(
+                        "budget", "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
+            }
+        }
+
+        boolean begun() {
+            return monitor != null;
+        }
+
+        boolean failed() {
+            return result.bugs().stream().anyMatch(KernelRun.this::failsRun);
+        }
+
+        void report() {
+            result.errors().stream().distinct().forEach(error -> summary.add(guestError(error, context)));
+            if (result.errors().isEmpty() && context.stop().requested()) {
+                summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
+            }
+            KernelRun.this.report(result.bugs());
+            state.describe(summary);
+            summary.searched(state.campaign(), result);
+            KernelMonitor used = monitor;
+            if (used != null) {
+                used.end(result.errors().isEmpty());
+                used.unshrunk().forEach(summary::unshrunk);
+            }
+        }
+    }
+
+    /** Returns whether the check goes on. */
+    private boolean replayRegressions() {
+        OverallProgress.stage(context, context.budget().time() == null ? 0.05 : 0.02);
+        summary.replayed(
+                replayAll(target.regressions().stream().map(KernelInput::read).toList(), true));
+        if (failedFast()) {
+            summary.line(KernelSummary.SKIPPED, "the search, because of --fail-fast");
+        }
+        return !failedFast();
     }
 
     private void report(List<Bug> bugs) {
@@ -228,43 +356,37 @@ final class KernelRun {
         }
     }
 
-    /** Searches breadth-first. {@code culprit} names the patch that causes a behaviour change. */
-    void explore(ExploreRequest request, BiFunction<Kernels, Change, String> culprit) {
-        Runner unpatched = base;
-        BitSet marks = target.vm().marks();
-        Kernels kernels = new Kernels(features(), marks, runner.image(), unpatched == null ? null : unpatched.image());
-        Bugs bugs = new Bugs(judge, new Bugs.Listener() {}, List.of());
-        releaseVms();
-        Explorer explorer = new Explorer(
-                kernels,
-                new Explorer.Triage(runner, bugs),
-                monitor(),
-                target.search().width(context));
-        Exploration search = explorer.explore(request.rootsOn(features()), request.depth());
-        runner.coverage().or(search.coverage());
-        report(bugs.all());
+    /** Searches breadth-first, with every call in every state. */
+    void explore(ExploreRequest request, ExploreReport.Policy policy) {
+        BreadthFirst run = breadthFirst();
+        Exploration search = explore(run, policy, false, triage -> run.complete(request, triage));
         summary.fixed(search.ofBase().stream().flatMap(this::fixed).toList());
-        new ExploreReport(search, request, unpatched != null, !marks.isEmpty())
-                .addTo(summary, change -> culprit.apply(kernels, change));
     }
 
-    private Explorer.Monitor monitor() {
-        return new Explorer.Monitor() {
-            @Override
-            public boolean requested() {
-                return context.stop().requested();
-            }
+    private BreadthFirst breadthFirst() {
+        Runner unpatched = base;
+        return new BreadthFirst(
+                campaign, runner.image(), unpatched == null ? null : unpatched.image(), target.search(), context);
+    }
 
-            @Override
-            public void stage(double share) {
-                OverallProgress.stage(context, share);
-            }
-
-            @Override
-            public void progress(String doing, long done, long all) {
-                context.progress().at(doing, done, all);
-            }
-        };
+    private Exploration explore(
+            BreadthFirst run, ExploreReport.Policy policy, boolean aimed, Function<Explorer.Triage, Exploration> how) {
+        KernelMonitor saving = new KernelMonitor(context, failures, any -> {});
+        Bugs bugs = new Bugs(judge, saving, List.of());
+        releaseVms();
+        Exploration search = null;
+        try {
+            search = how.apply(new Explorer.Triage(runner, bugs, this::failsRun));
+        } finally {
+            // Also if QEMU has failed.
+            report(bugs.all());
+            saving.end(search != null);
+            saving.unshrunk().forEach(summary::unshrunk);
+        }
+        runner.coverage().or(search.coverage());
+        run.describe(summary);
+        new ExploreReport(search, run.kernels(), policy, aimed).addTo(summary);
+        return search;
     }
 
     /** The threads of a search take over the VMs that are booted already. */
@@ -275,18 +397,14 @@ final class KernelRun {
         }
     }
 
-    private Search.Engine engine(int width) {
+    private Search.Engine engine(int sessions, int threads) {
         Runner unpatched = base;
         releaseVms();
-        return target.search().engine(width, runner.image(), unpatched == null ? null : unpatched.image());
+        return target.search().engine(sessions, threads, runner.image(), unpatched == null ? null : unpatched.image());
     }
 
-    private Search.Result search(
-            Campaign of, Search.Result start, long calls, Search.Engine engine, KernelMonitor monitor) {
-        monitor.begin(start, calls);
-        Search.Result result = Search.run(of, start, calls, engine, monitor);
-        runner.coverage().or(result.coverage());
-        return result;
+    private boolean failsRun(Bug bug) {
+        return bug.isNew() && !context.baseline().accepts(bug.signature().toString());
     }
 
     private boolean failedFast() {
@@ -301,38 +419,24 @@ final class KernelRun {
         return test;
     }
 
-    /** Every failure of the regression tests and of a default search that repeats. */
-    List<KernelCex> survey() {
-        List<Finding> found = new ArrayList<>();
-        OverallProgress.stage(context, 0.1);
-        for (int i = 0; i < target.regressions().size() && !context.stop().requested(); i++) {
-            context.progress().at("replaying", i, target.regressions().size());
-            Stream.ofNullable(replayOn(
-                                    runner,
-                                    KernelInput.read(target.regressions().get(i)))
-                            .finding())
-                    .forEach(found::add);
+    /** Reports which failures of the base are gone: of these, and of the counterexamples that were replayed. */
+    private void findFixed(List<Finding> known, BiPredicate<String, BooleanSupplier> cache) {
+        Runner unpatched = base;
+        if (unpatched == null) {
+            return;
         }
-        KernelMonitor monitor = new KernelMonitor(context, failures, round -> {});
-        Search.Engine engine = engine(target.search().width(context));
-        OverallProgress.stage(context, 1);
-        Search.Result search = search(campaign, Search.Result.initial(List.of()), DEFAULT_CALLS, engine, monitor);
-        monitor.end(search);
-        search.errors().forEach(error -> summary.add(guestError(error, context)));
-        search.bugs().forEach(bug -> found.add(bug.finding()));
-        return found.stream()
-                .takeWhile(any -> !context.stop().requested())
-                .flatMap(finding -> Stream.ofNullable(finding.repeatedOn(runner)))
-                .map(again -> failures.cex(again, Path.of(KernelFailures.name(again) + Counterexamples.ENDING)))
-                .toList();
-    }
-
-    /** Reports which failures of the base are gone, unless the patch has failed. */
-    void findFixed(Supplier<List<KernelCex>> ofBase) {
-        if (regressions.isEmpty() && !context.stop().requested()) {
-            summary.fixed(
-                    ofBase.get().stream().flatMap(cex -> fixed(cex.finding())).toList());
+        List<Finding> found = new ArrayList<>(known);
+        OverallProgress.stage(context, 0.9);
+        for (int i = 0; i < reachingPatch.size() && !context.stop().requested(); i++) {
+            context.progress().at("replaying on the base", i, reachingPatch.size());
+            KernelInput input = reachingPatch.get(i);
+            cache.test(input.text(), () -> {
+                Finding failure = replayOn(unpatched, input).finding();
+                Stream.ofNullable(failure).forEach(found::add);
+                return failure == null;
+            });
         }
+        summary.fixed(found.stream().flatMap(this::fixed).toList());
     }
 
     /** A fix is a failure that would be new if the patch were taken back, and that this run has not met elsewhere. */
@@ -349,32 +453,33 @@ final class KernelRun {
     }
 
     void replay(List<KernelInput> inputs) {
-        OverallProgress.stage(context, 1);
+        OverallProgress.stage(context, base == null ? 1 : 0.6);
         replayAll(inputs, false);
+        findFixed(List.of(), (test, run) -> run.getAsBoolean());
     }
 
     /** In a check, regressions are shrunk, and the result of a possible security bug does not name its file. */
     private List<TestResult> replayAll(List<KernelInput> inputs, boolean check) {
         List<TestResult> tests = new ArrayList<>();
-        List<Finding> fixed = new ArrayList<>();
-        Runner unpatched = base;
         for (int i = 0; i < inputs.size() && !context.stop().requested() && !failedFast(); i++) {
             KernelInput input = inputs.get(i);
             context.progress().at("replaying", i, inputs.size());
+            BitSet earlier = (BitSet) runner.coverage().clone();
+            runner.coverage().clear();
             StepReplay.Result result = replayOn(runner, input);
+            BitSet marks = target.vm().marks();
+            if (result.verdict() == Verdict.PASS && (marks.isEmpty() || marks.intersects(runner.coverage()))) {
+                reachingPatch.add(input);
+            }
+            runner.coverage().or(earlier);
             Finding finding = result.finding();
             TestResult test = TestResult.of(input.name(), result.verdict(), result.message());
             if (finding != null) {
                 test = failed(input, finding, check);
-            } else if (unpatched != null && !check && result.verdict() == Verdict.PASS) {
-                Stream.ofNullable(replayOn(unpatched, input).finding())
-                        .flatMap(this::fixed)
-                        .forEach(fixed::add);
             }
             tests.add(test);
             summary.add(test);
         }
-        summary.fixed(fixed);
         return tests;
     }
 

@@ -192,8 +192,9 @@ final class KernelSummary {
         detail(label, String.format(Locale.ROOT, format, values));
     }
 
-    void problem(Path file, String text) {
-        unwrapped.add(Output.oneLine(file + ": " + text));
+    /** The text starts with a path. */
+    void problem(String text) {
+        unwrapped.add(Output.oneLine(text));
     }
 
     void unshrunk(Path file) {

@@ -43,14 +43,18 @@ public record KernelTarget(
     @Override
     public RunResult check(RunContext context) {
         KernelSummary summary = new KernelSummary(verbose);
-        KernelRun.run(this, context, summary, run -> run.check(coverage -> false));
+        KernelRun.run(this, context, summary, KernelRun::check);
         return summary.concluded(summary.tests(), context, "");
     }
 
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
         KernelSummary summary = new KernelSummary(verbose);
-        KernelRun.run(this, context, summary, run -> run.explore(request, (both, change) -> ""));
+        KernelRun.run(
+                this,
+                context,
+                summary,
+                run -> run.explore(request, new ExploreReport.Policy(false, (both, change) -> "")));
         return summary.concluded(summary.tests(), context, "");
     }
 

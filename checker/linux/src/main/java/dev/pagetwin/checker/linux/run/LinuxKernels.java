@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
@@ -11,6 +12,7 @@ import dev.pagetwin.checker.target.RunContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -63,6 +65,11 @@ final class LinuxKernels {
                 config.contains("CONFIG_ARM64_64K_PAGES=y") ? 4 : config.contains("CONFIG_ARM64_16K_PAGES=y") ? 2 : 1;
         boolean debug = config.contains("CONFIG_KASAN=y") || config.contains("CONFIG_LOCKDEP=y");
         return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
+    }
+
+    /** A number below a million, the same for the same kernel. */
+    static long seed(Build build) {
+        return HexFormat.fromHexDigitsToLong(Digest.of(build.imageBytes()), 0, 8) % 1_000_000;
     }
 
     /** From the config's heading, so that it is known without a boot. */

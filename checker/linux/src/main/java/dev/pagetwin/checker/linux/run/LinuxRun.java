@@ -8,7 +8,6 @@ import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -39,10 +38,10 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -52,6 +51,11 @@ final class LinuxRun implements AutoCloseable {
     private final LinuxTarget target;
     private final LinuxTarget.Request request;
     private final RunContext context;
+    private final SearchSettings search;
+
+    /** The user's, or else one that the base decides. */
+    private final long seed;
+
     private final KernelSummary summary;
     private final CoverageGate gate;
     private final Series series;
@@ -70,14 +74,13 @@ final class LinuxRun implements AutoCloseable {
     private record Base(Build build, VmConfig vm, Runner runner) {}
 
     /** Applies and builds the series, so that bad input is reported before anything boots. */
-    LinuxRun(LinuxTarget target, RunContext context) {
+    LinuxRun(LinuxTarget target, RunContext given) {
         this.target = target;
         this.request = target.request();
-        this.context = context;
         summary = new KernelSummary(request.verbose());
         gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
-        kernels = new LinuxKernels(target, series, context);
+        kernels = new LinuxKernels(target, series, given);
         int patches = series.patches().size();
         summary.line(
                 "series",
@@ -85,13 +88,16 @@ final class LinuxRun implements AutoCloseable {
                         ? "none: testing the tree itself"
                         : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
         series.notes().forEach(note -> summary.line("series", note));
+        if (patches == 0 && request.noFunctionalChange()) {
+            throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
+        }
         if (patches > 0) {
             kernels.compileChanged();
         }
         Build base = null;
         BadInput broken = null;
         try {
-            OverallProgress.stage(context, 0.3);
+            OverallProgress.stage(given, 0.3);
             base = patches == 0 ? null : kernels.build(series.base());
         } catch (BadInput e) {
             broken = e;
@@ -102,7 +108,7 @@ final class LinuxRun implements AutoCloseable {
         }
         baseBuild = base;
         try {
-            OverallProgress.stage(context, 0.2);
+            OverallProgress.stage(given, 0.2);
             patched = kernels.build(series.patched());
         } catch (BadInput e) {
             if (broken != null && KernelBuilder.isCompileError(broken)) {
@@ -111,6 +117,11 @@ final class LinuxRun implements AutoCloseable {
             }
             throw e;
         }
+        seed = target.search().seeded() ? given.seed() : LinuxKernels.seed(base == null ? patched : base);
+        // Only a long campaign is to differ from the last one.
+        boolean repeats = given.budget().time() == null && target.search().resume() == null;
+        context = repeats ? given.withSeed(seed) : given;
+        search = repeats ? target.search().withFixedSeed() : target.search();
         stacks = new Stacks(patched, target.setup().toolchain());
         summary.detail(
                 "build",
@@ -126,7 +137,7 @@ final class LinuxRun implements AutoCloseable {
     RunResult check() {
         if (series.patches().isEmpty()) {
             budget();
-            return alone(run -> run.check(ran -> false), "");
+            return alone(run -> run.check(tree(null, ran -> false)), "");
         }
         PatchCoverage coverage = coverage();
         CoverageReport unrun = coverage.lines(new BitSet());
@@ -145,25 +156,27 @@ final class LinuxRun implements AutoCloseable {
                 summary.line(KernelSummary.SKIPPED, "the replays and the search, because of --fail-fast");
                 return;
             }
-            run.check(ran -> gate.wantsMoreSearch(coverage.measure(ran)));
-            if (base != null) {
-                run.findFixed(() -> failuresOf(base));
-            }
+            run.check(tree(base, ran -> gate.wantsMoreSearch(coverage.measure(ran))));
         });
     }
 
-    RunResult explore(ExploreRequest search) {
+    private KernelRun.Tree tree(@Nullable Base base, Predicate<BitSet> incomplete) {
+        return new KernelRun.Tree((base == null ? patched : base.build()).directory(), seed, policy(base), incomplete);
+    }
+
+    RunResult explore(ExploreRequest how) {
         if (series.patches().isEmpty()) {
-            if (search.noFunctionalChange()) {
-                throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
-            }
-            return alone(run -> run.explore(search, (both, change) -> ""), "");
+            return alone(run -> run.explore(how, policy(null)), "");
         }
         Base base = bootBase();
-        if (base == null && search.noFunctionalChange()) {
+        return compare(base, coverage(), run -> run.explore(how, policy(base)));
+    }
+
+    private ExploreReport.Policy policy(@Nullable Base base) {
+        if (base == null && request.noFunctionalChange()) {
             summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
         }
-        return compare(base, coverage(), run -> run.explore(search, this::culprit));
+        return new ExploreReport.Policy(request.noFunctionalChange(), this::culprit);
     }
 
     private String culprit(Kernels both, Change change) {
@@ -203,9 +216,8 @@ final class LinuxRun implements AutoCloseable {
         Long steps = context.budget().steps();
         summary.detail(
                 "budget",
-                time != null
-                        ? time.toSeconds() + " s"
-                        : String.format(Locale.ROOT, "%,d calls", steps == null ? KernelRun.DEFAULT_CALLS : steps));
+                "the work of " + Phrases.count(steps == null ? KernelRun.PATCH_CALLS : steps, "call")
+                        + (time == null ? "" : "; " + time.toSeconds() + " s for random programs"));
     }
 
     private PatchCoverage coverage() {
@@ -277,38 +289,19 @@ final class LinuxRun implements AutoCloseable {
         }
     }
 
-    private List<KernelCex> failuresOf(Base base) {
-        List<KernelCex> failures = BaseFailures.of(base.build(), kernel(base.vm(), null), context);
-        if (failures == null) {
-            summary.line(KernelSummary.SKIPPED, "the check for fixed failures: the search of the base did not finish");
-            return List.of();
-        }
-        List<KernelCex> repeatable = failures.stream()
-                .filter(cex -> PatchVerdict.canShowFix(cex.finding()))
-                .toList();
-        if (repeatable.size() < failures.size()) {
-            summary.line(
-                    KernelSummary.SKIPPED,
-                    Phrases.count(failures.size() - repeatable.size(), "race") + " of the base in the check for fixes");
-        }
-        return repeatable;
-    }
-
     private KernelTarget kernel(VmConfig vm, @Nullable Base base) {
         List<Path> known = series.patches().isEmpty()
                 ? KernelTarget.knownIn(LinuxKernels.release(patched))
                 : Directories.files(Counterexamples.directory().resolve("known"));
-        // The search of the base is cached, so it must be complete.
-        boolean failFast = request.failFast() && vm.image().equals(patched.image());
         return new KernelTarget(
                 vm,
                 base == null ? null : base.vm(),
                 request.words(),
                 known,
-                target.search(),
+                search,
                 target.regressions(),
                 request.verbose(),
-                failFast);
+                request.failFast());
     }
 
     private RunResult alone(Consumer<KernelRun> command, String passed) {
@@ -318,7 +311,9 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
-        KernelTarget kernel = kernel(kernels.vm(patched).withMarks(coverage.marks()), base);
+        BitSet marks = coverage.marks();
+        marks.or(coverage.branches(stacks));
+        KernelTarget kernel = kernel(kernels.vm(patched).withMarks(marks), base);
         Runner runner = runner(kernel.vm());
         KernelRun.Done done =
                 KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);

@@ -25,6 +25,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
      *
      * @param patch null for the tree's uncommitted changes
      * @param words the options that select this kernel, for the replay command
+     * @param noFunctionalChange whether a behaviour change is a failure
      */
     public record Request(
             Path tree,
@@ -37,7 +38,8 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             int failUnder,
             @Nullable Path lcov,
             boolean verbose,
-            boolean failFast) {}
+            boolean failFast,
+            boolean noFunctionalChange) {}
 
     KernelCache cache() {
         return search.cache();

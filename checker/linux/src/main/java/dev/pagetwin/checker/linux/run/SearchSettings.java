@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Where the search on a kernel starts and runs.
  *
  * @param mirror where a worker of the cluster fetches QEMU, if it has none
- * @param seeded whether the user chose the seed
+ * @param seeded whether the seed is fixed, so that the cached corpus is left alone
  * @param resume the directory of {@code --resume}, or null
  * @param cluster null to search in this process
  */
@@ -32,10 +32,19 @@ public record SearchSettings(
         return cluster == null ? Runtime.getRuntime().availableProcessors() : cluster.cores();
     }
 
-    Search.Engine engine(int width, Vm.Image tested, Vm.@Nullable Image base) {
+    int localThreads(RunContext context) {
+        return cluster == null ? width(context) : Runtime.getRuntime().availableProcessors();
+    }
+
+    SearchSettings withFixedSeed() {
+        return new SearchSettings(cache, mirror, true, resume, cluster);
+    }
+
+    /** For random programs, in rounds of at most so many sessions. */
+    Search.Engine engine(int sessions, int threads, Vm.Image tested, Vm.@Nullable Image base) {
         return cluster == null
-                ? new Search.Threads(width, tested, base)
-                : new ClusterEngine(cluster, width, cache, mirror);
+                ? new Search.Threads(sessions, threads, tested, base)
+                : new ClusterEngine(cluster, sessions, cache, mirror);
     }
 
     /** Whether the same options give the same search again. */

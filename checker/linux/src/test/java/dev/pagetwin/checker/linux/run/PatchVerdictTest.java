@@ -119,7 +119,7 @@ class PatchVerdictTest {
         monitor.checkpoint(result);
         assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
         Path written = failures().found(bug).counterexample();
-        monitor.end(result);
+        monitor.end(true);
         assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
     }
 

@@ -1,0 +1,266 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import dev.pagetwin.checker.kernel.explore.Expansion.Step;
+import dev.pagetwin.checker.kernel.explore.Exploration.Level;
+import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Breadth-first search of a patched kernel within a budget of guest work. The first level makes every call. The next
+ * two make those that have run the patch, in the states that the base has. Its result is a function of the kernels, the
+ * roots and the {@link Plan}.
+ */
+public final class AimedSearch {
+    public static final int DEPTH = 3;
+
+    /** The shares of the stages, in percent of what the earlier ones have left of the budget. */
+    private static final int FIRST_LEAKS = 6;
+
+    private static final int OTHER_CALLS = 5;
+    private static final int OTHER_CALLS_WITHOUT_HIT = 40;
+    private static final int SECOND_LEVEL = 30;
+    private static final int THIRD_LEVEL = 55;
+    private static final int DEEPER = 20;
+    private static final int COMPARISON = 50;
+
+    /** Entering a state costs as much as a few calls. */
+    private static final int CALLS_PER_VISIT = 8;
+
+    /** Constant, since the calls of a round are chosen by the results of all earlier rounds. */
+    private static final int JOBS_PER_ROUND = 48;
+
+    private static final int COMPARISONS_PER_ROUND = 128;
+    private static final int WAYS_INTO_PATCH = 30;
+
+    private final Kernels kernels;
+    private final Explorer.Monitor monitor;
+    private final Graph graph;
+    private final Plan plan;
+    private final Random random;
+    private final Aim aim = new Aim();
+
+    /** For each type of call, the blocks of kernel code that it ran together with the patch. */
+    private final Map<CallType, BitSet> blocks = new EnumMap<>(CallType.class);
+
+    /** The transitions that added to those. */
+    private final Set<Program> ranNewCode = new HashSet<>();
+
+    private final Set<Program> made = new HashSet<>();
+
+    /** The state after each transition that ran the patch. */
+    private final Map<Transition, State> afterPatch = new LinkedHashMap<>();
+
+    private long left;
+
+    /**
+     * @param budget in average calls, for all after the first level. That level, and the map of the base, each stop at
+     *     {@link #UNCOUNTED} times as much.
+     * @param comparisons a further budget for comparisons with the base
+     */
+    public record Plan(long budget, long comparisons, long seed) {
+        /** With the default budget neither gets there. */
+        static final int UNCOUNTED = 2;
+    }
+
+    public AimedSearch(Kernels kernels, Engine engine, Explorer.Triage triage, Explorer.Monitor monitor, Plan plan) {
+        this.kernels = kernels;
+        this.monitor = monitor;
+        this.graph = new Graph(kernels, engine, triage, monitor);
+        this.plan = plan;
+        this.random = new Random(plan.seed());
+        this.left = plan.budget();
+    }
+
+    /**
+     * Searches until a new failure, a stop or the end of the budget. Call it once.
+     *
+     * @param ofBase runs jobs on the base alone
+     * @param interlude other tests, which find shallow bugs sooner than the deeper levels. It runs after the first, gets
+     *     short programs for different ways through the patch, and says whether to go on.
+     */
+    public Exploration search(List<Root> roots, Engine ofBase, Predicate<List<Program>> interlude) {
+        graph.start(roots, Effort.JUDGE);
+        monitor.stage(0.2);
+        List<Level> levels = new ArrayList<>();
+        Sweep first = new Sweep(graph.states(), state -> calls(state, any -> true), 8 * CALLS_PER_VISIT, aim);
+        levels.add(run(1, first, Plan.UNCOUNTED * plan.budget(), true));
+        monitor.stage(0.03);
+        left = plan.budget() - graph.checkLeaks(plan.budget() * FIRST_LEAKS / 100);
+        if (!graph.ended() && !interlude.test(waysIntoPatch())) {
+            graph.end();
+        }
+        StateMap map = new StateMap(ofBase, graph, monitor, Plan.UNCOUNTED * plan.budget());
+        monitor.stage(0.1);
+        map.build(DEPTH - 1);
+        if (kernels.marked()) {
+            int percent = graph.roots().stream().anyMatch(aim::hits) ? OTHER_CALLS : OTHER_CALLS_WITHOUT_HIT;
+            int before = made.size();
+            stage(2, map.at(1), percent, state -> calls(state, call -> !aim.hits(call)));
+            graph.count(Exploration.SAMPLED, made.size() - before);
+        }
+        List<State> second = graph.roots().stream().anyMatch(aim::hits) ? map.at(1) : List.of();
+        levels.add(stage(2, second, SECOND_LEVEL, state -> calls(state, aim::hits)));
+        List<State> last =
+                map.at(2).stream().filter(state -> aim.hits(state.root())).toList();
+        levels.add(stage(3, last, THIRD_LEVEL, state -> calls(state, call -> aim.hits(state.root(), call))));
+        deepen(map);
+        if (kernels.compared()) {
+            compare();
+        }
+        // Without the whole map, no level after the first can be called complete.
+        return graph.finish(map.complete() ? levels : levels.subList(0, 1), left);
+    }
+
+    private List<Program> waysIntoPatch() {
+        List<Transition> reaching = graph.transitions().stream()
+                .filter(one -> one.ranPatch() && one.passed() && !one.open())
+                .toList();
+        return Novelty.order(reaching).stream()
+                .limit(WAYS_INTO_PATCH)
+                .map(Transition::program)
+                .toList();
+    }
+
+    /** Those that were not made yet, in a random order. */
+    private List<Call> calls(State state, Predicate<Call> wanted) {
+        List<Call> calls = new ArrayList<>(
+                graph.alphabet(state).all(call -> wanted.test(call) && !made.contains(state.then(List.of(call)))));
+        Collections.shuffle(calls, random);
+        return calls;
+    }
+
+    private Level stage(int depth, List<State> states, int percent, Function<State, List<Call>> calls) {
+        List<State> shuffled = new ArrayList<>(states);
+        shuffled.removeIf(state -> graph.isPrivate(state.path()));
+        Collections.shuffle(shuffled, random);
+        monitor.stage(percent / 200.0);
+        return run(depth, new Sweep(takingTurns(shuffled), calls, CALLS_PER_VISIT, aim), left * percent / 100, true);
+    }
+
+    /** The same states, with their roots taking turns. */
+    static List<State> takingTurns(List<State> states) {
+        Map<String, Integer> counts = new HashMap<>();
+        Map<Integer, List<State>> turns = new TreeMap<>();
+        for (State state : states) {
+            turns.computeIfAbsent(counts.merge(state.root().name(), 1, Integer::sum), any -> new ArrayList<>())
+                    .add(state);
+        }
+        return turns.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Runs the jobs of a sweep until it has no more, or has used its budget. */
+    private Level run(int depth, Sweep sweep, long budget, boolean aimed) {
+        long start = graph.work();
+        aim.restart();
+        while (graph.work() - start < budget && !graph.ended()) {
+            List<Job> jobs = sweep.next(JOBS_PER_ROUND, aimed && kernels.marked());
+            if (jobs.isEmpty()) {
+                break;
+            }
+            graph.run(jobs, (job, expansion) -> {
+                expansion.steps().forEach(step -> learn(job.from(), step));
+                sweep.done(job);
+                long spent = graph.work() - start;
+                graph.progress("depth " + depth, Math.max(spent, (long) (budget * sweep.share())), budget);
+                return spent < budget;
+            });
+        }
+        left -= graph.work() - start;
+        return sweep.level(depth);
+    }
+
+    private void learn(State from, Step step) {
+        Transition transition = step.from(from);
+        made.add(transition.program());
+        if (!transition.ranPatch() && kernels.marked()) {
+            aim.miss(transition);
+            return;
+        }
+        aim.hit(transition);
+        BitSet known = blocks.computeIfAbsent(step.call().type(), any -> new BitSet());
+        if (!IntStream.of(step.blocks()).allMatch(known::get)) {
+            IntStream.of(step.blocks()).forEach(known::set);
+            ranNewCode.add(transition.program());
+        }
+        State reached = step.after(from);
+        if (reached != null) {
+            afterPatch.put(transition, reached);
+        }
+    }
+
+    /**
+     * Goes on from the states that the patch has led to, and that the base's map lacks, with the calls that build states
+     * and those that run the patch. It ends when each changed branch has gone both ways.
+     */
+    private void deepen(StateMap map) {
+        long end = left - left * DEEPER / 100;
+        Set<String> expanded = new HashSet<>();
+        monitor.stage(DEEPER / 200.0);
+        while (left > end && graph.branches().bothWays() < graph.branches().ran() && !graph.ended()) {
+            List<State> states = Novelty.order(List.copyOf(afterPatch.keySet())).stream()
+                    .flatMap(one -> Stream.ofNullable(afterPatch.get(one)))
+                    .filter(state -> !map.has(state) && expanded.add(state.key()))
+                    .limit(JOBS_PER_ROUND / 6)
+                    .toList();
+            if (states.isEmpty()) {
+                return;
+            }
+            int depth = 1 + states.stream().mapToInt(State::depth).max().orElseThrow();
+            Sweep sweep = new Sweep(states, this::followUps, 2 * CALLS_PER_VISIT, aim);
+            run(depth, sweep, Math.min(left - end, 1 + plan.budget() / 50), false);
+        }
+    }
+
+    private List<Call> followUps(State state) {
+        List<Call> builders = graph.alphabet(state).builders();
+        return calls(state, call -> aim.hits(call) || builders.contains(call));
+    }
+
+    /** Makes transitions again on both kernels, with all observables. That costs as much as ten calls. */
+    private void compare() {
+        long budget = Math.max(0, left) * COMPARISON / 100;
+        long start = graph.work();
+        long all = budget + plan.comparisons();
+        List<Transition> order = Novelty.order(
+                graph.transitions().stream()
+                        .filter(one -> one.result() == Transition.Result.PASSED)
+                        .filter(one -> one.ranPatch()
+                                || !kernels.marked()
+                                || one.from().depth() < 0)
+                        .toList(),
+                one -> ranNewCode.contains(one.program()) || one.from().depth() < 0);
+        monitor.stage(0.25);
+        for (int i = 0; i < order.size() && graph.work() - start < all && !graph.ended(); ) {
+            Map<State, List<Call>> byState = new LinkedHashMap<>();
+            for (int end = Math.min(order.size(), i + COMPARISONS_PER_ROUND); i < end; i++) {
+                byState.computeIfAbsent(order.get(i).from(), any -> new ArrayList<>())
+                        .add(order.get(i).call());
+            }
+            List<Job> jobs = new ArrayList<>();
+            byState.forEach((state, calls) -> jobs.add(new Job(state, calls, Effort.COMPARE, false)));
+            graph.run(jobs, (job, expansion) -> {
+                graph.progress("comparing with the base", graph.work() - start, all);
+                return graph.work() - start < all;
+            });
+        }
+        left -= Math.min(budget, graph.work() - start);
+    }
+}

@@ -1,0 +1,90 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import dev.pagetwin.spec.syscall.Call;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * The calls that are left to make in some states. The states take turns, each time with a few calls, so that a short
+ * budget is spread over them. Calls that are unlikely to run the patch come last.
+ */
+final class Sweep {
+    private final List<State> states;
+    private final Function<State, List<Call>> wanted;
+    private final int callsPerVisit;
+    private final Aim aim;
+
+    private final Deque<State> waiting;
+    private final Deque<State> unlikely = new ArrayDeque<>();
+
+    /** For each state that has had a turn. */
+    private final Map<State, List<Call>> left = new IdentityHashMap<>();
+
+    private final Set<State> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+    private int finished;
+
+    /** {@code wanted} is asked at a state's first turn. */
+    Sweep(List<State> states, Function<State, List<Call>> wanted, int callsPerVisit, Aim aim) {
+        this.states = states;
+        this.wanted = wanted;
+        this.callsPerVisit = callsPerVisit;
+        this.aim = aim;
+        this.waiting = new ArrayDeque<>(states);
+    }
+
+    /** At most so many jobs, each for another state. A state gets no further one until {@link #done} has this one. */
+    List<Job> next(int count, boolean aimed) {
+        List<Job> jobs = new ArrayList<>();
+        while (jobs.size() < count && !waiting.isEmpty()) {
+            State state = waiting.remove();
+            List<Call> calls = left.computeIfAbsent(state, any -> new ArrayList<>(wanted.apply(state)));
+            List<Call> likely =
+                    calls.stream().filter(call -> aim.likely(state, call)).toList();
+            if (calls.isEmpty()) {
+                finished++;
+            } else if (likely.isEmpty()) {
+                unlikely.add(state);
+            } else {
+                jobs.add(job(state, likely, aimed));
+            }
+        }
+        boolean onlyUnlikely = jobs.isEmpty();
+        while (onlyUnlikely && jobs.size() < count && !unlikely.isEmpty()) {
+            State state = unlikely.remove();
+            jobs.add(job(state, left.getOrDefault(state, List.of()), aimed));
+        }
+        return jobs;
+    }
+
+    private Job job(State state, List<Call> calls, boolean aimed) {
+        return new Job(state, aim.choose(calls, callsPerVisit), Job.Effort.JUDGE, aimed);
+    }
+
+    void done(Job job) {
+        List<Call> calls = left.getOrDefault(job.from(), new ArrayList<>());
+        calls.removeAll(job.calls());
+        if (calls.isEmpty()) {
+            visited.remove(job.from());
+            finished++;
+        } else {
+            visited.add(job.from());
+            waiting.add(job.from());
+        }
+    }
+
+    /** Of the states that are finished. */
+    double share() {
+        return (double) finished / states.size();
+    }
+
+    Exploration.Level level(int depth) {
+        return new Exploration.Level(depth, states.size(), finished, visited.size());
+    }
+}

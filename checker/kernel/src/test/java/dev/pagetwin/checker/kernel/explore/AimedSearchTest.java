@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.kernel.explore;
+
+import static dev.pagetwin.checker.kernel.explore.FakeSearch.steps;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.explore.Exploration.Level;
+import dev.pagetwin.checker.kernel.explore.FakeSearch.Run;
+import dev.pagetwin.checker.kernel.explore.Transition.Result;
+import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
+import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The search of {@code check --linux}, on fake kernels. */
+class AimedSearchTest {
+    private static final long AMPLE = 12_000;
+
+    private static Run aim(String patched, long budget, CallType... changed) {
+        return FakeSearch.of(patched, "", changed).aim(budget, 0, 2);
+    }
+
+    @Test
+    void aBugThatNeedsThreeCallsIsFound() {
+        Run run = aim("lost-data on mlock, fork, madvise.cold mm=B va=3, read", AMPLE, CallType.COLD);
+        assertThat(run.blamed().finding().program().calls())
+                .extracting(Call::type)
+                .containsSubsequence(CallType.MLOCK, CallType.FORK, CallType.COLD, CallType.READ);
+    }
+
+    @Test
+    void theLastLevelMakesOnlyCallsThatHaveRunThePatch() {
+        Exploration search = aim("", AMPLE, CallType.COLD).search();
+        assertThat(search.levels()).hasSize(3).allMatch(Level::complete);
+        assertThat(search.transitions())
+                .filteredOn(one -> one.from().depth() == 2)
+                .hasSizeGreaterThan(search.levels().get(2).states())
+                .allMatch(one -> one.call().type() == CallType.COLD);
+        assertThat(search.unspent()).isPositive();
+    }
+
+    @Test
+    void aShortBudgetStillReachesDepthThreeAndSaysWhatItLeftOut() {
+        Exploration search = aim("", 2000, CallType.COLD, CallType.MIGRATE).search();
+        assertThat(search.depth()).isEqualTo(3);
+        assertThat(search.levels()).extracting(Level::complete).containsExactly(true, false, false);
+    }
+
+    @Test
+    void noLevelIsCalledCompleteOnAPartOfTheMap() {
+        assertThat(aim("", 200, CallType.VMLCK).search().levels()).hasSize(1);
+    }
+
+    @Test
+    void theResultDoesNotDependOnTheThreads() {
+        String patched = "count made_up on fork, munmap; branch on mlock, pin, fork, munmap";
+        Run one = FakeSearch.of(patched, "", CallType.MUNMAP).aim(3000, 0, 1);
+        Run three = FakeSearch.of(patched, "", CallType.MUNMAP).aim(3000, 0, 3);
+        assertThat(one.search().levels()).anyMatch(level -> !level.complete());
+        assertThat(one.result()).isEqualTo(three.result());
+    }
+
+    @Test
+    void itGoesDeeperOnlyUntilEachBranchHasGoneBothWays() {
+        Exploration shallow =
+                aim("branch on mlock, munmap", AMPLE, CallType.MUNMAP).search();
+        assertThat(shallow.branches()).isEqualTo(new Exploration.Branches(1, 1));
+        assertThat(shallow.depth()).isEqualTo(3);
+
+        Exploration deep = aim("branch on munmap va=2, fork, mlock, munmap", AMPLE, CallType.MUNMAP)
+                .search();
+        assertThat(deep.depth()).isGreaterThan(3);
+    }
+
+    @Test
+    void aNewWayThroughThePatchIsComparedFirst() {
+        Run run = aim(
+                "branch on mlock, fork, madvise.cold; count made_up on mlock, fork, madvise.cold", 8000, CallType.COLD);
+        assertThat(run.search().count(Result.COMPARED)).isLessThan(run.search().ranPatch());
+        assertThat(run.changes())
+                .singleElement()
+                .matches(change ->
+                        steps(change.example()).equals(List.of(CallType.MLOCK, CallType.FORK, CallType.COLD)));
+    }
+
+    @Test
+    void aFurtherBudgetComparesEveryTransitionThatRanThePatch() {
+        Exploration search =
+                FakeSearch.of("", "", CallType.COLD).aim(2000, AMPLE, 2).search();
+        assertThat(search.transitions())
+                .filteredOn(Transition::ranPatch)
+                .allMatch(one -> one.result() == Result.COMPARED);
+    }
+
+    @Test
+    void aStateOfTheBaseThatCrashesThePatchedKernelFails() {
+        Run run = aim("panic made_up on mlock, fork", AMPLE, CallType.VMLCK);
+        assertThat(run.blamed().finding().failure().title()).contains("made_up");
+        assertThat(run.search().expanded())
+                .noneMatch(state -> state.steps().toString().matches(".*mlock.*fork .*"));
+    }
+
+    @Test
+    void aFailureInTheMapOfTheBaseIsACandidateForAFix() {
+        Run run = FakeSearch.of("", "warning made_up on mlock, fork", CallType.VMLCK)
+                .aim(AMPLE, 0, 2);
+        assertThat(run.bugs()).isEmpty();
+        assertThat(run.search().ofBase())
+                .extracting(one -> one.failure().title())
+                .containsExactly("WARNING in made_up");
+    }
+
+    @Test
+    void withoutABaseAFailureInTheMapCounts() {
+        assertThat(FakeSearch.of("panic made_up on mlock, fork", null, CallType.VMLCK)
+                        .aim(1000, 0, 1)
+                        .bugs())
+                .singleElement()
+                .matches(Bug::isNew);
+    }
+
+    @Test
+    void aStateWhoseTripCrashesBothKernelsIsNotExpanded() {
+        String kernel = "panic made_up on mlock, madvise.pageout";
+        Run run = FakeSearch.of(kernel, kernel, CallType.MLOCK).aim(3000, 0, 2);
+        assertThat(run.search().depth()).isEqualTo(3);
+        assertThat(run.search().expanded())
+                .noneMatch(state -> state.steps().toString().contains("mlock"));
+    }
+
+    @Test
+    void aPatchThatNoCallReachesHasNoStatesAfterTheFirstLevel() {
+        Exploration search = aim("", 2000, CallType.MUNMAP_ALL).search();
+        assertThat(search.levels()).extracting(Level::states).containsExactly(1, 0, 0);
+        assertThat(search.statistics().get(Exploration.SAMPLED)).isPositive();
+    }
+
+    @Test
+    void aCounterMustKeepItsDirection() {
+        Difference first = new Difference(new Observable(Observable.Category.COUNTER, "made_up", ""), "+9", "+8");
+        assertThat(Expander.lasts(first, "+12 kB", "0")).isTrue();
+        assertThat(Expander.lasts(first, "+9", "+10")).isFalse();
+    }
+
+    @Test
+    void eachAllocationOfACallThatRanThePatchFails() {
+        Run run = aim("leak pages on mprotect fail-nth=3", 8000, CallType.MPROTECT);
+        assertThat(run.blamed().finding().program().toString()).contains("fail-nth=3");
+    }
+
+    private static Transition made(State from, String call, int path) {
+        return new Transition(from, Call.parse(call), false, path, Result.PASSED, List.of(), null);
+    }
+
+    private static State state(long pagemap) {
+        Root root = FakeSearch.ROOT.get(0);
+        return new State(root, root.program(), 0, List.of(new PageState(0, 0, 0, pagemap, 0, 0, 0, 0)), "");
+    }
+
+    @Test
+    void aRareWayThroughThePatchGetsAsManyCallsAsACommonOne() {
+        Aim aim = new Aim();
+        List<Call> calls = new ArrayList<>();
+        for (String type : List.of("load", "store", "ldg", "stg", "mlock")) {
+            aim.hit(made(state(0), type, type.equals("mlock") ? 3 : 1));
+            IntStream.range(0, 4).forEach(va -> calls.add(Call.parse(type + " va=" + va)));
+        }
+        assertThat(aim.choose(calls, 8))
+                .filteredOn(call -> call.type() == CallType.MLOCK)
+                .hasSize(4);
+    }
+
+    @Test
+    void pagesOnWhichCallsKeepMissingComeLast() {
+        Aim aim = new Aim();
+        State swapped = state(1);
+        State present = state(2);
+        aim.hit(made(swapped, "load", 1));
+        IntStream.range(0, 8).forEach(any -> aim.miss(made(present, "load", 0)));
+        Sweep sweep = new Sweep(List.of(present, swapped), any -> List.of(Call.parse("load")), 8, aim);
+        assertThat(sweep.next(2, true)).extracting(Job::from).containsExactly(swapped);
+        assertThat(sweep.next(2, true)).extracting(Job::from).containsExactly(present);
+    }
+}
