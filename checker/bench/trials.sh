@@ -171,6 +171,8 @@ REMARK = first(MTESWAP, 'mte_save_tags', '/* A remark. */')
 # After a cgroup's own reclaim, some more from all of them.
 GLOBAL_RECLAIM = edit('mm/memcontrol.c', 'memory_reclaim', r'\treclaim_options\s*=[^;]*;\n',
                       r'\g<0>\ttry_to_free_mem_cgroup_pages(root_mem_cgroup, 64, GFP_KERNEL, reclaim_options, NULL);\n')
+FEW_CHANGES = r'PASS: .* [123] behaviour change'
+NO_CHANGE = r'lines? ran.*PASS: .* no behaviour change'
 BY_A_PROGRAM = r'written to \S+\.cex'
 
 # The expected exit code, a pattern that the output must have, the form of the input, and the patches.
@@ -190,12 +192,12 @@ CASES = {
         new_file('mtewipe', 'void mte_wipe(void *tags, size_t size)\n{\n\tmemset(tags, 0, size);\n}\n', 'ARM64_MTE_WIPE')
         + include('"mtewipe.h"') + after_saving('if (IS_ENABLED(CONFIG_ARM64_MTE_WIPE))\n\t\tmte_wipe(TAGS, MTE_PAGE_TAG_STORAGE);')]),
     'syntax': Case(2, r'mm/hugetlb\.c:\d+:\d+: error', 'diff', [first('mm/hugetlb.c', 'hugetlb_fault', 'int = ;')]),
-    'rename': Case(0, 'PASS', 'latin1', [[('mm/swapfile.c', lambda text: re.sub(r'\bunuse_pte\b', 'unuse_one_pte', text))]]),
-    'empty-function': Case(0, 'lines ran', 'directory', [
+    'rename': Case(0, 'PASS: .* no behaviour change', 'latin1', [[('mm/swapfile.c', lambda text: re.sub(r'\bunuse_pte\b', 'unuse_one_pte', text))]]),
+    'empty-function': Case(0, NO_CHANGE, 'directory', [
         new_file('mtenote', 'void mte_note(void)\n{\n}\n'), include('"mtenote.h"') + after_saving('mte_note();')]),
-    'lib-helper': Case(0, 'lines? ran', 'stdin', [after_saving('if (!memchr_inv(TAGS, 0, MTE_PAGE_TAG_STORAGE))\n\t\tcpu_relax();')]),
-    'free-on-read': Case(0, 'PASS', 'diff', [edit('mm/memory.c', 'should_try_to_free_swap', r'\(\w+ & FAULT_FLAG_WRITE\) && ', '')]),
-    'copy-swap-cache': Case(0, 'lines? ran', 'diff', [
+    'lib-helper': Case(0, NO_CHANGE, 'stdin', [after_saving('if (!memchr_inv(TAGS, 0, MTE_PAGE_TAG_STORAGE))\n\t\tcpu_relax();')]),
+    'free-on-read': Case(0, FEW_CHANGES, 'diff', [edit('mm/memory.c', 'should_try_to_free_swap', r'\(\w+ & FAULT_FLAG_WRITE\) && ', '')]),
+    'copy-swap-cache': Case(0, FEW_CHANGES, 'diff', [
         first('mm/memory.c', 'wp_can_reuse_anon_folio', 'if (unlikely(folio_test_swapcache(folio)))\n\t\treturn false;')]),
     'comment': Case(0, 'no code changed', 'mbox', [first(MTESWAP, 'mte_save_tags', f'/* Remark {n}. */') for n in range(3)]),
     'driver': Case(3, 'none of the changed code is built', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
@@ -239,13 +241,10 @@ def only(*roots):
 # A harmless patch that moves every call against the timer tick and the scheduler.
 DELAYS = sum((first(path, function, 'for (int turn = 0; turn < 300; turn++)\n\t\tcpu_relax();') for path, function in [
     ('mm/memory.c', 'handle_mm_fault'), ('mm/memory.c', 'unmap_page_range'), ('mm/vmscan.c', 'pageout'), ('mm/madvise.c', 'do_madvise')]), [])
-FEW_CHANGES = r'PASS: .* [123] behaviour change'
 CASES |= {
-    'explore-rename': explore(0, 'no behaviour change', CASES['rename'].patches[0], '--depth', '1', '--no-functional-change'),
-    'explore-delays': explore(0, 'no behaviour change', DELAYS, '--depth', '1', '--no-functional-change'),
-    'explore-free-on-read': explore(0, FEW_CHANGES, CASES['free-on-read'].patches[0], *only('anon-swapped', 'anon-swapcache', 'shmem-swapped')),
-    'explore-copy-swap-cache': explore(0, FEW_CHANGES, CASES['copy-swap-cache'].patches[0], *only('anon-swapped', 'anon-swapcache')),
-    'explore-strict': explore(1, 'FAIL: .*behaviour change', CASES['free-on-read'].patches[0], *only('anon-swapped'), '--no-functional-change'),
+    **{f'{name}-strict': CASES[name]._replace(code=1, says='FAIL: .*behaviour change', options=['--no-functional-change'])
+       for name in ('free-on-read', 'copy-swap-cache')},
+    'delays': Case(0, NO_CHANGE, 'diff', [DELAYS]),
     'explore-zswap': explore(1, 'wrong data|lost data', CASES['zswap'].patches[0], *only('anon-zswap')),
     'explore-vma-leak': explore(1, 'leaked vm_area_struct', CASES['vma-leak'].patches[0], '--depth', '1', *only('anon')),
     'explore-wrprotect': explore(0, 'dearer fork', edit(
