@@ -3,9 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.dev.Dev;
-import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.kernel.fetch.FakeCache;
-import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.vm.FakeVmServer;
 import dev.pagetwin.checker.target.ExitCode;
 import java.io.IOException;
@@ -152,10 +150,7 @@ class SparkCommandsTest {
 
     @Test
     void aKernelHasTheSameStates() throws IOException {
-        FakeCache.fill(temp);
-        Path kernel = KernelCache.at(temp).directoryOf("6.12");
-        Files.writeString(kernel.resolve("Image"), "lost-data on fork, exit, read");
-        Checksums.record(kernel);
+        FakeCache.fill(temp, "lost-data on fork, exit, read");
         List<String> explore =
                 List.of("explore", "--kernel=6.12", "--no-sandbox", "--root=anon", "--cache=" + temp, "--out=" + temp);
         FakeVmServer server = new FakeVmServer(temp);

@@ -17,9 +17,14 @@ public final class FakeCache {
 
     /** Each QEMU appends its process id to {@code pids} and its arguments to {@code arguments}, in the cache. */
     public static void fill(Path root) throws IOException {
+        fill(root, "not a kernel");
+    }
+
+    /** The same with the text of the image, for a {@code FakeVmServer}. */
+    public static void fill(Path root, String image) throws IOException {
         KernelCache cache = KernelCache.at(root);
         Output.write(cache.directoryOf("6.12").resolve("release"), "6.12.0");
-        Output.write(cache.directoryOf("6.12").resolve("Image"), "not a kernel");
+        Output.write(cache.directoryOf("6.12").resolve("Image"), image);
         Checksums.record(cache.directoryOf("6.12"));
         withQemu(
                 root,
