@@ -134,9 +134,10 @@ final class Subject implements AutoCloseable {
                 events("pswpin", counters, after) + events("pswpout", counters, after));
     }
 
+    /** Both readings include the faults of the process that makes them. After an exit that is another one, with fewer. */
     private static long events(String event, Map<String, Long> before, Behaviour after) {
         String name = event + " in vmstat";
-        return after.counters().getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
+        return Math.max(0, after.counters().getOrDefault(name, 0L) - before.getOrDefault(name, 0L));
     }
 
     /** Reads a root's counters unless another job has. Later that would drop the saved point. */
