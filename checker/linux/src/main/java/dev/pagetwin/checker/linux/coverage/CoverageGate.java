@@ -37,6 +37,9 @@ public record CoverageGate(int failUnder) {
         if (failUnder == 0 || report.lines().isEmpty()) {
             return "";
         }
+        if (report.nothingBuilt() && report.optimisedAway()) {
+            return "cannot tell whether the changed lines ran: the compiler removed or merged them";
+        }
         if (report.nothingBuilt()) {
             return report.count(Status.NOT_BUILT) > 0
                     ? "none of the changed code is built"

@@ -41,6 +41,13 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return (int) lines().stream().filter(ChangedLine::counts).count();
     }
 
+    /** Whether the compiler saw a changed line, and left no instruction for it. The kernel may still have changed. */
+    public boolean optimisedAway() {
+        return lines().stream()
+                .anyMatch(line ->
+                        line.status() == Status.NOT_BUILT && line.reason().equals(Probe.OPTIMISED.missing()));
+    }
+
     /** Whether there is changed code, but none that a program could run. */
     public boolean nothingBuilt() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();

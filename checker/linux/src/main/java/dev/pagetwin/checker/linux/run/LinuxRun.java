@@ -143,6 +143,7 @@ final class LinuxRun implements AutoCloseable {
         CoverageReport unrun = coverage.lines(new BitSet());
         if (!coverage.changesCode()
                 || unrun.nothingBuilt()
+                        && !unrun.optimisedAway()
                         && coverage.marks().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
             summary.line("kernel", "Linux " + LinuxKernels.release(patched) + ", not booted");

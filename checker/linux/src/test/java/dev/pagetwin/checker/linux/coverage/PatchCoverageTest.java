@@ -210,6 +210,15 @@ class PatchCoverageTest {
     }
 
     @Test
+    void codeThatTheCompilerRemovedIsNotCalledUnbuilt() {
+        CoverageReport removed = coverage("a.c", "51", "0").lines(new BitSet());
+        assertThat(removed.optimisedAway()).isTrue();
+        assertThat(new CoverageGate(75).judge(removed).message()).contains("the compiler removed or merged them");
+        assertThat(coverage("off.c", "41", "0").lines(new BitSet()).optimisedAway())
+                .isFalse();
+    }
+
+    @Test
     void renders() {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
         CoverageReport report = coverage.measure(ran);
