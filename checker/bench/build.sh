@@ -38,10 +38,10 @@ change() { # A harmless line that no cache has seen.
 
 edit() {
   local patched=("${pagetwin[@]}" --patch "$work/edit.diff") ran='1 of 1 changed line ran'
-  # The base is searched once for each build, with the first patch.
+  # The base is mapped once for each build, with the first patch.
   change
-  measure base "$ran" "${patched[@]}" --steps 1
-  awk '{ printf "base  %4.0f CPU s for a first patch with --steps 1; not in the next row\n", $1 + $2 }' "$work/base.time"
+  measure base "$ran" "${patched[@]}"
+  awk '{ printf "base  %4.0f CPU s for a first patch; not in the next row\n", $1 + $2 }' "$work/base.time"
   change
   measure edit "$ran" "${patched[@]}"
   row edit

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
 import dev.pagetwin.checker.kernel.explore.Exploration.Level;
-import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -97,7 +97,7 @@ public final class AimedSearch {
      *     short programs for different ways through the patch, and says whether to go on.
      */
     public Exploration search(List<Root> roots, Engine ofBase, Predicate<List<Program>> interlude) {
-        graph.start(roots, Effort.JUDGE);
+        graph.start(roots, Checks.JUDGE);
         monitor.stage(0.2);
         List<Level> levels = new ArrayList<>();
         Sweep first = new Sweep(graph.states(), state -> calls(state, any -> true), 8 * CALLS_PER_VISIT, aim);
@@ -255,7 +255,7 @@ public final class AimedSearch {
                         .add(order.get(i).call());
             }
             List<Job> jobs = new ArrayList<>();
-            byState.forEach((state, calls) -> jobs.add(new Job(state, calls, Effort.COMPARE, false)));
+            byState.forEach((state, calls) -> jobs.add(new Job(state, calls, Checks.COMPARE, false)));
             graph.run(jobs, (job, expansion) -> {
                 graph.progress("comparing with the base", graph.work() - start, all);
                 return graph.work() - start < all;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.kernel.explore.Alphabet.Move;
 import dev.pagetwin.checker.kernel.explore.Expansion.Failed;
 import dev.pagetwin.checker.kernel.explore.Expansion.Reached;
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
-import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
@@ -65,14 +65,14 @@ final class Expander implements AutoCloseable {
             }
         }
         long work = tested.work() + (base == null ? 0 : base.work());
-        BitSet coverage = job.effort() == Effort.OBSERVE ? new BitSet() : tested.coverage();
+        BitSet coverage = job.checks() == Checks.OBSERVE ? new BitSet() : tested.coverage();
         return new Expansion(steps, failures, coverage, tested.branches(), work);
     }
 
     /** Null, unless the job's state is out of reach. It may have been found on the base. */
     private @Nullable Result enter(Job job) {
         State from = job.from();
-        if (base != null && job.effort() == Effort.COMPARE) {
+        if (base != null && job.checks() == Checks.COMPARE) {
             base.prepare(from.root());
             tested.prepare(from.root());
         }
@@ -94,8 +94,8 @@ final class Expander implements AutoCloseable {
         if (job.aimed() && path == 0 && made.paused()) {
             return ended(move, path, Result.MISSED_PATCH);
         }
-        boolean compare = base != null && job.effort() == Effort.COMPARE;
-        Program whole = job.effort() == Effort.OBSERVE ? observed(from, move, false) : whole(from, move, compare);
+        boolean compare = base != null && job.checks() == Checks.COMPARE;
+        Program whole = job.checks() == Checks.OBSERVE ? observed(from, move, false) : whole(from, move, compare);
         Outcome ours = made.paused() ? tested.resume(whole, move.open()) : made;
         Outcome theirs = base != null && (compare || ours.failure() != null)
                 ? base.run(null, from.path(), whole, move.open())
@@ -111,7 +111,7 @@ final class Expander implements AutoCloseable {
         if (failure != null) {
             return ended(move, path, Result.FAILED);
         }
-        int[] blocks = job.effort() == Effort.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
+        int[] blocks = job.checks() == Checks.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
         return passed(from, move, path, blocks, ours, ofBase == null ? theirs : null);
     }
 

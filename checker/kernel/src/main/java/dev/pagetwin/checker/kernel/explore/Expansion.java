@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The result of a {@link Job}.
  *
- * @param coverage the instructions that ran on the kernel under test; none with {@link Job.Effort#OBSERVE}
+ * @param coverage the instructions that ran on the kernel under test; none with {@link Job.Checks#OBSERVE}
  * @param branches the outcomes of those that the patch has changed
  * @param work of both guests, in average calls
  */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.checker.kernel.explore.Exploration.Level;
-import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
@@ -48,7 +48,7 @@ public final class Explorer {
 
     /** Searches until a new failure, a stop, or the end of level {@code depth}, which is at least 1. Call it once. */
     public Exploration explore(List<Root> roots, int depth) {
-        graph.start(roots, Effort.COMPARE);
+        graph.start(roots, Checks.COMPARE);
         for (int level = 1; level < depth; level++) {
             monitor.stage(0.1 / (depth - level));
             expand(level, at(level - 1), false, from -> graph.alphabet(from).builders());
@@ -77,7 +77,7 @@ public final class Explorer {
             List<Job> jobs = states.stream()
                     .skip(done[0])
                     .limit(STATES_PER_ROUND)
-                    .map(from -> new Job(from, calls.apply(from), Effort.COMPARE, aimed))
+                    .map(from -> new Job(from, calls.apply(from), Checks.COMPARE, aimed))
                     .toList();
             graph.run(jobs, (job, expansion) -> {
                 graph.progress("depth " + level, ++done[0], states.size());

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.kernel.explore;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.explore.Expansion.Failed;
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
-import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.text.Phrases;
@@ -31,7 +31,7 @@ final class Graph {
     private final Map<String, String> skippedRoots = new LinkedHashMap<>();
     private final Map<String, State> states = new LinkedHashMap<>();
 
-    /** By their programs. One that is made again with more effort keeps its place. */
+    /** By their programs. One that is made again with more checks keeps its place. */
     private final Map<Program, Transition> transitions = new LinkedHashMap<>();
 
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
@@ -49,7 +49,7 @@ final class Graph {
     }
 
     /** Makes the last call of each root that the kernel can run, so that a root is judged like any other state. */
-    void start(List<Root> wanted, Effort effort) {
+    void start(List<Root> wanted, Checks checks) {
         for (Root root : wanted) {
             Feature missing = kernels.features().lacks(root.program());
             if (missing == null) {
@@ -59,7 +59,7 @@ final class Graph {
             }
         }
         monitor.stage(0.01);
-        runAll("roots", roots.stream().map(root -> root.job(effort)).toList());
+        runAll("roots", roots.stream().map(root -> root.job(checks)).toList());
     }
 
     /** Runs jobs until a new failure or a stop. */

@@ -8,9 +8,9 @@ import java.util.List;
  *
  * @param aimed whether a call that does not run the patch gets no more work
  */
-public record Job(State from, List<Call> calls, Effort effort, boolean aimed) {
+public record Job(State from, List<Call> calls, Checks checks, boolean aimed) {
     /** What follows a call. Each includes those before it. */
-    public enum Effort {
+    public enum Checks {
         /** The states of the pages are read. */
         OBSERVE,
         /** The pages make a trip to swap and back. */

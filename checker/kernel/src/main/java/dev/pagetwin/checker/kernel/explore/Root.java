@@ -83,11 +83,11 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
     }
 
     /** The last call of the program, from a state at depth -1. */
-    Job job(Job.Effort effort) {
+    Job job(Job.Checks checks) {
         List<Call> calls = program().calls();
         int last = calls.size() - 1;
         State before = new State(this, new Program(setup, calls.subList(0, last)), -1, List.of(), name);
-        return new Job(before, List.of(calls.get(last)), effort, false);
+        return new Job(before, List.of(calls.get(last)), checks, false);
     }
 
     /** The windows in which a living process has a VMA; the first one if it has none. */

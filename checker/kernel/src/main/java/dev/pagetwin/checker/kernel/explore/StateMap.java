@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
-import dev.pagetwin.checker.kernel.explore.Job.Effort;
+import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.text.Phrases;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,10 +26,10 @@ final class StateMap {
     }
 
     void build(int depth) {
-        run(graph.roots().stream().map(root -> root.job(Effort.OBSERVE)).toList());
+        run(graph.roots().stream().map(root -> root.job(Checks.OBSERVE)).toList());
         for (int from = 0; from < depth; from++) {
             run(AimedSearch.takingTurns(at(from)).stream()
-                    .map(state -> new Job(state, graph.alphabet(state).builders(), Effort.OBSERVE, false))
+                    .map(state -> new Job(state, graph.alphabet(state).builders(), Checks.OBSERVE, false))
                     .toList());
         }
     }

@@ -64,7 +64,7 @@ final class Sweep {
     }
 
     private Job job(State state, List<Call> calls, boolean aimed) {
-        return new Job(state, aim.choose(calls, callsPerVisit), Job.Effort.JUDGE, aimed);
+        return new Job(state, aim.choose(calls, callsPerVisit), Job.Checks.JUDGE, aimed);
     }
 
     void done(Job job) {
