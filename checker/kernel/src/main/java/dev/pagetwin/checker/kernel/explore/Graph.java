@@ -59,20 +59,11 @@ final class Graph {
             }
         }
         monitor.stage(0.01);
-        runAll("roots", roots.stream().map(root -> root.job(checks)).toList());
+        progress("roots", 0, 0);
+        run(roots.stream().map(root -> root.job(checks)).toList(), (job, expansion) -> true);
     }
 
-    /** Runs jobs until a new failure or a stop. */
-    void runAll(String stage, List<Job> jobs) {
-        int[] done = {0};
-        progress(stage, 0, jobs.size());
-        run(jobs, (job, expansion) -> {
-            progress(stage, ++done[0], jobs.size());
-            return true;
-        });
-    }
-
-    /** The same, and also only while {@code goOn} says so. It sees each job after its result was added. */
+    /** Runs jobs until a new failure or a stop, while {@code goOn} says so. It sees each after its result was added. */
     void run(List<Job> jobs, BiPredicate<Job, Expansion> goOn) {
         try (Engine.Results results = engine.run(jobs)) {
             for (int i = 0; i < jobs.size() && !ended(); i++) {
@@ -122,7 +113,7 @@ final class Graph {
                 && theirs.failure().sameAs(ours.failure())
                 && theirs.failure().call() == ours.failure().call()
                 && (theirs.failure().crashed() || !ours.failure().crashed());
-        if ((kernels.base() == null || sameOnBase)
+        if ((!kernels.compared() || sameOnBase)
                 && triage.bugs().all().stream()
                         .anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()))) {
             return;

@@ -15,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Runs transitions to the exit of their processes, which leak checks need, and with injected failures. That takes
@@ -45,20 +44,25 @@ final class WholePrograms implements Search.Monitor {
     }
 
     /** One of each kind. With a patch, only those that ran it. */
-    private Stream<Transition> chosen(List<Transition> transitions) {
+    private List<Transition> chosen(List<Transition> transitions) {
         Set<List<Object>> kinds = new HashSet<>();
         return Novelty.order(transitions.stream()
-                        .filter(one -> one.passed() && !one.open() && (one.ranPatch() || !kernels.marked()))
-                        .filter(one -> kinds.add(kind(one)))
-                        .toList())
-                .stream();
+                .filter(one -> one.passed() && !one.open() && (one.ranPatch() || !kernels.marked()))
+                .filter(one -> kinds.add(kind(one)))
+                .toList());
     }
 
     /** Checks the kinds that were not checked before. Returns the work done; like the budget it is in average calls. */
     long checkLeaks(List<Transition> transitions, long budget) {
-        List<Transition> fresh =
-                chosen(transitions).filter(one -> !checked.contains(kind(one))).toList();
-        return each("leaks", fresh, budget, one -> {
+        return checkChosen(chosen(transitions), budget);
+    }
+
+    private List<Transition> unchecked(List<Transition> chosen) {
+        return chosen.stream().filter(one -> !checked.contains(kind(one))).toList();
+    }
+
+    private long checkChosen(List<Transition> chosen, long budget) {
+        return each("leaks", unchecked(chosen), budget, one -> {
             checked.add(kind(one));
             if (session.test(program(one), false).failures().stream().anyMatch(Failure::sensitive)) {
                 failedPrivately.add(one);
@@ -66,24 +70,20 @@ final class WholePrograms implements Search.Monitor {
         });
     }
 
-    /** The same, and then fails each allocation and I/O in turn where the call ran the patch. */
+    /** Checks for leaks, and then fails each allocation and I/O in turn where the call ran the patch. */
     long finish(List<Transition> transitions, long budget) {
-        List<Transition> injectable = chosen(transitions)
+        List<Transition> chosen = chosen(transitions);
+        List<Transition> injectable = chosen.stream()
                 .filter(one ->
                         one.ranPatch() && !CallTable.row(one.call().type()).has(CallRow.Flag.NO_INJECTION))
                 .toList();
-        long work = checkLeaks(transitions, injectable.isEmpty() ? budget : budget / 4);
+        long work = checkChosen(chosen, injectable.isEmpty() ? budget : budget / 4);
         List<Transition> injected = new ArrayList<>();
         work += each("injected failures", injectable, budget - work, one -> {
             injected.add(one);
             inject(one);
         });
-        statistics()
-                .add(
-                        Exploration.UNCHECKED,
-                        chosen(transitions)
-                                .filter(one -> !checked.contains(kind(one)))
-                                .count());
+        statistics().add(Exploration.UNCHECKED, unchecked(chosen).size());
         statistics().add(Exploration.UNINJECTED, injectable.size() - injected.size());
         return work;
     }
