@@ -61,9 +61,7 @@ public final class AimedSearch {
     private final Map<CallType, BitSet> blocks = new EnumMap<>(CallType.class);
 
     /** The transitions that added to those. */
-    private final Set<Program> ranNewCode = new HashSet<>();
-
-    private final Set<Program> made = new HashSet<>();
+    private final Set<Transition.Key> ranNewCode = new HashSet<>();
 
     /** The state after each transition that ran the patch. */
     private final Map<Transition, State> afterPatch = new LinkedHashMap<>();
@@ -112,9 +110,9 @@ public final class AimedSearch {
         map.build(DEPTH - 1);
         if (kernels.marked()) {
             int percent = graph.roots().stream().anyMatch(aim::hits) ? OTHER_CALLS : OTHER_CALLS_WITHOUT_HIT;
-            int before = made.size();
+            int before = graph.size();
             stage(2, map.at(1), percent, state -> calls(state, call -> !aim.hits(call)));
-            graph.count(Exploration.SAMPLED, made.size() - before);
+            graph.count(Exploration.SAMPLED, graph.size() - before);
         }
         List<State> second = graph.roots().stream().anyMatch(aim::hits) ? map.at(1) : List.of();
         levels.add(stage(2, second, SECOND_LEVEL, state -> calls(state, aim::hits)));
@@ -141,8 +139,8 @@ public final class AimedSearch {
 
     /** Those that were not made yet, in a random order. */
     private List<Call> calls(State state, Predicate<Call> wanted) {
-        List<Call> calls = new ArrayList<>(
-                graph.alphabet(state).all(call -> wanted.test(call) && !made.contains(state.then(List.of(call)))));
+        List<Call> calls =
+                new ArrayList<>(graph.alphabet(state).all(call -> wanted.test(call) && !graph.made(state, call)));
         Collections.shuffle(calls, random);
         return calls;
     }
@@ -160,7 +158,7 @@ public final class AimedSearch {
         Map<String, Integer> counts = new HashMap<>();
         Map<Integer, List<State>> turns = new TreeMap<>();
         for (State state : states) {
-            turns.computeIfAbsent(counts.merge(state.root().name(), 1, Integer::sum), any -> new ArrayList<>())
+            turns.computeIfAbsent(Novelty.count(counts, state.root().name()), any -> new ArrayList<>())
                     .add(state);
         }
         return turns.values().stream().flatMap(List::stream).toList();
@@ -189,7 +187,6 @@ public final class AimedSearch {
 
     private void learn(State from, Step step) {
         Transition transition = step.from(from);
-        made.add(transition.program());
         if (!transition.ranPatch() && kernels.marked()) {
             aim.miss(transition);
             return;
@@ -198,7 +195,7 @@ public final class AimedSearch {
         BitSet known = blocks.computeIfAbsent(step.call().type(), any -> new BitSet());
         if (!IntStream.of(step.blocks()).allMatch(known::get)) {
             IntStream.of(step.blocks()).forEach(known::set);
-            ranNewCode.add(transition.program());
+            ranNewCode.add(transition.key());
         }
         State reached = step.after(from);
         if (reached != null) {
@@ -246,7 +243,7 @@ public final class AimedSearch {
                                 || !kernels.marked()
                                 || one.from().depth() < 0)
                         .toList(),
-                one -> ranNewCode.contains(one.program()) || one.from().depth() < 0);
+                one -> ranNewCode.contains(one.key()) || one.from().depth() < 0);
         monitor.stage(0.25);
         for (int i = 0; i < order.size() && graph.work() - start < all && !graph.ended(); ) {
             Map<State, List<Call>> byState = new LinkedHashMap<>();

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The states and transitions that a search has made on the kernel under test, and their failures. Not thread-safe. */
@@ -31,8 +33,10 @@ final class Graph {
     private final Map<String, String> skippedRoots = new LinkedHashMap<>();
     private final Map<String, State> states = new LinkedHashMap<>();
 
-    /** By their programs. One that is made again with more checks keeps its place. */
-    private final Map<Program, Transition> transitions = new LinkedHashMap<>();
+    /** One that is made again with more checks keeps its place. */
+    private final Map<Transition.Key, Transition> transitions = new LinkedHashMap<>();
+
+    private final Set<Program> failedPrivately = new HashSet<>();
 
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
     private final BitSet coverage = new BitSet();
@@ -90,7 +94,7 @@ final class Graph {
         work += expansion.work();
         for (Step step : expansion.steps()) {
             Transition transition = step.from(from);
-            transitions.put(transition.program(), transition);
+            put(transition);
             State reached = step.after(from);
             if (reached != null) {
                 states.putIfAbsent(reached.key(), reached);
@@ -99,6 +103,21 @@ final class Graph {
         for (int i = 0; i < expansion.failures().size() && !ended(); i++) {
             judge(expansion.failures().get(i));
         }
+    }
+
+    private void put(Transition transition) {
+        transitions.put(transition.key(), transition);
+        if (transition.result() == Transition.Result.FAILED_PRIVATELY) {
+            failedPrivately.add(transition.program());
+        }
+    }
+
+    boolean made(State from, Call call) {
+        return transitions.containsKey(new Transition.Key(from, call));
+    }
+
+    int size() {
+        return transitions.size();
     }
 
     /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */
@@ -132,22 +151,19 @@ final class Graph {
 
     /** Whether a program starts with that of a transition that has failed privately. */
     boolean isPrivate(Program program) {
-        for (int end = 1; end <= program.calls().size(); end++) {
-            Transition start =
-                    transitions.get(new Program(program.setup(), program.calls().subList(0, end)));
-            if (start != null && start.result() == Transition.Result.FAILED_PRIVATELY) {
-                return true;
-            }
-        }
-        return false;
+        return !failedPrivately.isEmpty()
+                && IntStream.rangeClosed(1, program.calls().size())
+                        .mapToObj(end ->
+                                new Program(program.setup(), program.calls().subList(0, end)))
+                        .anyMatch(failedPrivately::contains);
     }
 
     /** Also the transitions that go on from it, which were made before that was known. */
     private void hidePrivate() {
-        whole.failedPrivately().forEach(one -> transitions.put(one.program(), one.privately()));
+        whole.failedPrivately().forEach(one -> put(one.privately()));
         for (Transition one : transitions()) {
-            if (isPrivate(one.from().path())) {
-                transitions.put(one.program(), one.privately());
+            if (isPrivate(one.program())) {
+                put(one.privately());
             }
         }
     }

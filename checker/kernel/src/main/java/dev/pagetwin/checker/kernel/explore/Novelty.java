@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.NonNull;
 
 /** Orders transitions for work that only some of them can get. */
 final class Novelty {
@@ -27,7 +27,7 @@ final class Novelty {
     static List<Transition> order(List<Transition> transitions, Predicate<Transition> special) {
         Set<List<Object>> seen = new HashSet<>();
         Map<List<Object>, Integer> turns = new HashMap<>();
-        Map<Transition, Place> places = new IdentityHashMap<>();
+        List<Place> places = new ArrayList<>();
         for (Transition one : transitions) {
             CallType type = one.call().type();
             String root = one.from().root().name();
@@ -38,19 +38,20 @@ final class Novelty {
                     seen.add(List.of(one.path(), type, root)),
                     true);
             int rank = classes.indexOf(true);
-            places.put(
-                    one,
-                    new Place(
-                            rank,
-                            turns.merge(List.of(rank, type), 1, Integer::sum),
-                            turns.merge(List.of(rank, type, root), 1, Integer::sum)));
+            places.add(
+                    new Place(one, rank, count(turns, List.of(rank, type)), count(turns, List.of(rank, type, root))));
         }
-        return transitions.stream()
-                .sorted(Comparator.comparing(one -> Objects.requireNonNull(places.get(one)), Place.ORDER))
-                .toList();
+        return places.stream().sorted(Place.ORDER).map(Place::transition).toList();
     }
 
-    private record Place(int rank, int ofType, int inRoot) {
+    /** Counts a key, and returns how often it was counted. */
+    static <K extends @NonNull Object> int count(Map<K, Integer> counts, K key) {
+        int count = counts.getOrDefault(key, 0) + 1;
+        counts.put(key, count);
+        return count;
+    }
+
+    private record Place(Transition transition, int rank, int ofType, int inRoot) {
         static final Comparator<Place> ORDER = Comparator.comparingInt(Place::rank)
                 .thenComparingInt(Place::inRoot)
                 .thenComparingInt(Place::ofType);

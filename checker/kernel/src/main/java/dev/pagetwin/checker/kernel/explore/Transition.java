@@ -66,6 +66,17 @@ public record Transition(
         }
     }
 
+    /** The program alone is no key: a call in one root can be the last call of another. */
+    record Key(String root, Program program) {
+        Key(State from, Call call) {
+            this(from.root().name(), from.then(List.of(call)));
+        }
+    }
+
+    Key key() {
+        return new Key(from, call);
+    }
+
     public Program program() {
         return from.then(List.of(call));
     }

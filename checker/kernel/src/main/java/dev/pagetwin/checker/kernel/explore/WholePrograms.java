@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
@@ -20,11 +21,12 @@ import java.util.function.Consumer;
  * Runs transitions to the exit of their processes, which leak checks need, and with injected failures. That takes
  * several times as long, so it is done once for each root, type of call and way through the patch.
  */
-final class WholePrograms implements Search.Monitor {
+final class WholePrograms {
     private final Kernels kernels;
     private final Explorer.Triage triage;
     private final Explorer.Monitor monitor;
 
+    private final Ending ending;
     private final Session session;
 
     /** The transitions that were checked for leaks, by {@link #kind}. */
@@ -36,7 +38,8 @@ final class WholePrograms implements Search.Monitor {
         this.kernels = kernels;
         this.triage = triage;
         this.monitor = monitor;
-        this.session = new Session(triage.runner(), triage.bugs(), this);
+        this.ending = new Ending(triage, monitor);
+        this.session = new Session(triage.runner(), triage.bugs(), ending);
     }
 
     private static List<Object> kind(Transition one) {
@@ -146,16 +149,23 @@ final class WholePrograms implements Search.Monitor {
         statistics().add(Exploration.CAPPED, enough() ? 0 : 1);
     }
 
-    @Override
-    public boolean enough() {
-        return requested() || triage.bugs().all().stream().anyMatch(triage.ends());
+    /** After a new failure or a stop. */
+    boolean enough() {
+        return ending.enough();
     }
 
-    @Override
-    public boolean requested() {
-        return monitor.requested();
-    }
+    private record Ending(Explorer.Triage triage, Stop stop) implements Search.Monitor {
+        @Override
+        public boolean enough() {
+            return requested() || triage.bugs().all().stream().anyMatch(triage.ends());
+        }
 
-    @Override
-    public void advance(long calls) {}
+        @Override
+        public boolean requested() {
+            return stop.requested();
+        }
+
+        @Override
+        public void advance(long calls) {}
+    }
 }

@@ -65,10 +65,14 @@ record FakeSearch(Kernels kernels, Explorer.Triage triage, FakeKernel unpatched)
     }
 
     Run aim(long budget, long comparisons, int threads) {
+        return aim(ROOT, budget, comparisons, threads);
+    }
+
+    Run aim(List<Root> roots, long budget, long comparisons, int threads) {
         AimedSearch.Plan plan = new AimedSearch.Plan(budget, comparisons, 1);
         Engine ofBase = Engine.threads(new Kernels(FEATURES, new BitSet(), unpatched, null), threads, this);
         AimedSearch search = new AimedSearch(kernels, Engine.threads(kernels, threads, this), triage, this, plan);
-        return new Run(search.search(ROOT, ofBase, any -> true), triage.bugs().all());
+        return new Run(search.search(roots, ofBase, any -> true), triage.bugs().all());
     }
 
     static List<CallType> steps(Transition transition) {
