@@ -617,7 +617,7 @@ static long make_call(struct thread *self)
 	case CALL_ZSWAP:
 		return set_zswap(call->zswap);
 	case CALL_TUNE:
-		return tune(call->knob);
+		return call->knob == ARG_KNOB_HUGETLB_POOL ? grow_hugetlb_pool() : tune(call->knob);
 	case CALL_NUMA_SCAN:
 		return do_numa_scan();
 	case CALL_KHUGEPAGED:

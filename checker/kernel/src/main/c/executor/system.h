@@ -269,6 +269,18 @@ static long fill_hugetlb_pool(const struct call *setup)
 	return echo(path, "%d", wanted) ?: pool_counter(path, "nr") < wanted ? -ENOMEM : 0;
 }
 
+/* By one persistent page, which may be a surplus page so far. An ample pool would never shrink. */
+static long grow_hugetlb_pool(void)
+{
+	char path[TEXT_SIZE];
+	long surplus;
+
+	if (!shared->setup.hugetlb || shared->setup.pool == ARG_POOL_AMPLE)
+		return 0;
+	surplus = pool_counter(path, "surplus");
+	return echo(path, "%d", (int)(pool_counter(path, "nr") - surplus + 1));
+}
+
 static u64 huge_flag(void)
 {
 	return (u64)__builtin_ctzl(shared->unit) << HUGE_SHIFT;
