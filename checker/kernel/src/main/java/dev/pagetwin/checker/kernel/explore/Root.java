@@ -33,7 +33,9 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
 
     /** Every row, whether or not this kernel has its features. */
     public static List<Root> all(Capabilities kernel) {
-        return rows().map(line -> line.replace("CONT", "" + kernel.contOrder()).replace("PMD", "" + kernel.pmdOrder()))
+        return rows().map(line -> line.replace("CONT+1", "" + (kernel.contOrder() + 1))
+                        .replace("CONT", "" + kernel.contOrder())
+                        .replace("PMD", "" + kernel.pmdOrder()))
                 .map(line -> parse(line.split("\\|", -1), kernel))
                 .toList();
     }
