@@ -94,10 +94,5 @@ public sealed interface HardwareEvent {
      *     management updates the PTE and any other faults
      * @param tagged whether it has the tagged memory attribute
      */
-    record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
-        /** Whether a TLB may hold both for one address: they differ in permissions only. */
-        boolean compatibleWith(Translation other) {
-            return page.equals(other.page) && contiguous == other.contiguous;
-        }
-    }
+    record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {}
 }

@@ -1,88 +1,130 @@
 package dev.pagetwin.spec.monitor;
 
-import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
-import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
-import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Filled;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import dev.pagetwin.spec.monitor.MmuEvent.Returned;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The translations that one walker may have cached: every value of a PTE since its last flush. At the start of a step
- * these match the page tables ({@code NoStaleTranslation}), so only written PTEs are tracked.
- *
- * <p>A flag update by another walker leaves a device with a stricter translation, which only costs a fault.
+ * What TLBs and walk caches may hold beyond the page tables, whether or not an access has loaded it. At first they hold
+ * nothing else.
  */
 final class Tlb {
-    private final Agent agent;
-    private final int block;
-    private final Map<Place, Set<Translation>> cached = new LinkedHashMap<>();
-    private final Map<Place, Translation> current = new LinkedHashMap<>();
+    /** From this level of FEAT_BBM on, a change of size needs no break. Level 2 may raise an abort that Linux does not handle. */
+    private static final int BBM_WITHOUT_ABORTS = 3;
 
-    /** @param block PTEs per contpte block */
-    Tlb(Agent agent, int block) {
-        this.agent = agent;
-        this.block = block;
+    private final MmuChecks checks;
+    private final int bbmLevel;
+    private final List<StaleTranslation> stale = new ArrayList<>();
+
+    /** The threads that have made a translation stale since they left user space. */
+    private final Set<Long> owing = new HashSet<>();
+
+    private final Set<Long> userThreads = new HashSet<>();
+
+    /** These count once their address space runs again. */
+    private final List<Breach> reuses = new ArrayList<>();
+
+    Tlb(MmuChecks checks, int bbmLevel) {
+        this.checks = checks;
+        this.bbmLevel = bbmLevel;
     }
 
-    /** A virtual page of an address space. */
-    record Place(MmId mm, Va va) {}
-
-    /** One for each agent. */
-    static List<Tlb> each(Bounds bounds) {
-        return List.of(new Tlb(Agent.CPU, bounds.contPtes()), new Tlb(Agent.DEVICE, bounds.contPtes()));
+    void apply(MmuEvent event) {
+        if (event instanceof Stored store) {
+            store(store);
+        } else if (event instanceof Invalidated tlbi) {
+            stale.forEach(one -> one.invalidate(tlbi));
+        } else if (event instanceof Barrier dsb) {
+            stale.removeIf(one -> one.await(dsb));
+        } else if (event instanceof Filled fill) {
+            fill(fill);
+        } else if (event instanceof Returned back) {
+            leaveKernel(back);
+        } else if (event instanceof MmuEvent.Idle idle) {
+            stale.forEach(one -> one.idle = one.idle == null ? idle : one.idle);
+        }
     }
 
-    /** Records a PTE write; returns whether the new translation can coexist with all cached ones. */
-    boolean write(PteWritten event) {
-        Place place = new Place(event.mm(), event.va());
-        Set<Translation> held = cached.computeIfAbsent(place, p -> new HashSet<>());
-        if (event.was() != null && !current.containsKey(place) && held.isEmpty()) {
-            held.add(event.was());
+    private void store(Stored store) {
+        Descriptor was = store.was();
+        Descriptor now = store.now();
+        if (was != null && was.writable() && !was.dirty()) {
+            boolean safe = store.atomic()
+                    || now != null && now.dirty()
+                    || now != null && was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE);
+            checks.expect(
+                    MmuRule.NO_LOST_DIRTY_BIT,
+                    safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null));
         }
-        @Nullable Translation now = event.now();
-        if (now == null) {
-            current.remove(place);
-            return true;
+        if (was != null && !standsFor(was, now)) {
+            stale.add(new StaleTranslation(store, was));
+            owing.add(store.thread());
         }
-        current.put(place, now);
-        boolean compatible = held.stream().allMatch(now::compatibleWith);
-        held.add(now);
-        return compatible;
+        if (now != null) {
+            stale.removeIf(
+                    one -> one.store != store && one.store.entry().equals(store.entry()) && standsFor(one.held, now));
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(store, now));
+        }
     }
 
-    /** Drops the translations in the range; a contiguous translation is dropped for its whole block. */
-    void flush(Flushed event) {
-        if (!event.agents().contains(agent)) {
-            return;
-        }
-        cached.forEach((place, held) -> {
-            held.removeIf(translation -> place.mm().equals(event.mm()) && covers(event, place, translation));
-            Translation now = current.get(place);
-            if (now != null) {
-                held.add(now);
+    /** Whether it does no harm if a TLB holds one descriptor while the page table has the other. */
+    private boolean standsFor(Descriptor held, @Nullable Descriptor now) {
+        return now != null
+                && held.mapsLike(now)
+                && (held.old().equals(now.old())
+                        || held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
+    }
+
+    private @Nullable Breach conflict(Stored store, Descriptor made) {
+        for (StaleTranslation one : stale) {
+            if (one.conflictsWith(store.entry(), made)
+                    && !(bbmLevel >= BBM_WITHOUT_ABORTS && one.differsOnlyInSize(store.entry(), made))
+                    && !(one.store.thread() != store.thread()
+                            && one.store.now() == null
+                            && checks.exempts(Exemption.DEFERRED_FLUSH))) {
+                return one.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }
-        });
+        }
+        return null;
     }
 
-    private boolean covers(Flushed event, Place place, Translation translation) {
-        int size = translation.contiguous() ? block : 1;
-        int from = place.va().index() / size * size;
-        return from <= event.last().index() && from + size > event.first().index();
+    private void fill(Filled fill) {
+        checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
+        for (StaleTranslation one : stale) {
+            if (one.aloneReaches(fill.frame())) {
+                reuses.add(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, fill));
+            }
+        }
     }
 
-    /** Reports for each written PTE whether all cached translations match it. */
-    void judge(BiConsumer<Place, Boolean> each) {
-        cached.forEach((place, held) -> {
-            Translation now = current.get(place);
-            each.accept(place, now == null ? held.isEmpty() : held.equals(Set.of(now)));
-        });
+    private void leaveKernel(Returned back) {
+        reuses.removeIf(reuse -> reuse.store().entry().asid() == back.asid() && checks.add(reuse));
+        userThreads.add(back.thread());
+        // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
+        stale.removeIf(one -> one.idle != null
+                && one.store.entry().asid() == back.asid()
+                && !userThreads.contains(one.store.thread())
+                && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, one.idle)));
+        if (owing.remove(back.thread())) {
+            checks.expect(MmuRule.NO_STALE_TRANSLATION, null);
+            stale.removeIf(one ->
+                    one.store.thread() == back.thread() && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, back)));
+        }
+    }
+
+    /** After the last event. */
+    void end() {
+        for (Breach reuse : reuses) {
+            if (!checks.exempts(Exemption.DEAD_ASID)) {
+                checks.add(reuse);
+            }
+        }
     }
 }

@@ -1,52 +1,53 @@
 package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
-import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
-import java.util.LinkedHashMap;
+import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
-    /** Otherwise a TLB holds two translations of one address, and may use either or raise a conflict abort. */
-    static final Monitor BREAK_BEFORE_MAKE = Monitor.named("BreakBeforeMake")
-            .says("A PTE is cleared and flushed before its page or mapping size changes.")
+    static final Monitor BREAK_BEFORE_MAKE = Monitor.named(MmuRule.BREAK_BEFORE_MAKE.title())
+            .says(MmuRule.BREAK_BEFORE_MAKE.sentence())
             .harm("an access to {0} may reach the old or the new page, or abort")
             .checkedBy((before, events, checks) -> {
-                List<Tlb> tlbs = Tlb.each(before.bounds());
+                int block = before.bounds().contPtes();
+                List<Breach> breaches = ModelTlbs.breaches(MmuRule.BREAK_BEFORE_MAKE, events, block);
                 for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written) {
-                        boolean compatible = true;
-                        for (Tlb tlb : tlbs) {
-                            compatible &= tlb.write(written);
-                        }
-                        if (written.now() != null) {
-                            checks.expect(compatible, written.va());
-                        }
-                    } else if (event instanceof Flushed flushed) {
-                        tlbs.forEach(tlb -> tlb.flush(flushed));
+                    if (event instanceof PteWritten written && written.now() != null) {
+                        checks.expect(
+                                breaches.stream()
+                                        .noneMatch(
+                                                one -> Objects.equals(ModelTlbs.stored(written, block), one.other())),
+                                written.va());
                     }
                 }
             });
 
     /** A flush that is deferred to the caller counts as part of the step. */
-    static final Monitor NO_STALE_TRANSLATION = Monitor.named("NoStaleTranslation")
-            .says("After a step, every translation that a TLB may hold matches the PTE.")
+    static final Monitor NO_STALE_TRANSLATION = Monitor.named(MmuRule.NO_STALE_TRANSLATION.title())
+            .says(MmuRule.NO_STALE_TRANSLATION.sentence())
             .harm("an access to {0} uses a stale TLB entry")
             .checkedBy((before, events, checks) -> {
-                List<Tlb> tlbs = Tlb.each(before.bounds());
+                int block = before.bounds().contPtes();
+                List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, block);
+                Set<Entry> checked = new HashSet<>();
                 for (HardwareEvent event : events) {
                     if (event instanceof PteWritten written) {
-                        tlbs.forEach(tlb -> tlb.write(written));
-                    } else if (event instanceof Flushed flushed) {
-                        tlbs.forEach(tlb -> tlb.flush(flushed));
+                        Entry entry = ModelTlbs.stored(written, block).entry();
+                        if (checked.add(entry)) {
+                            checks.expect(
+                                    breaches.stream()
+                                            .noneMatch(
+                                                    one -> one.store().entry().equals(entry)),
+                                    written.va());
+                        }
                     }
                 }
-                Map<Tlb.Place, Boolean> fresh = new LinkedHashMap<>();
-                tlbs.forEach(tlb -> tlb.judge((place, one) -> fresh.merge(place, one, Boolean::logicalAnd)));
-                fresh.forEach((place, all) -> checks.expect(all, place.va()));
             });
 
     /**

@@ -41,7 +41,7 @@ public enum Arg {
             "the sysfs or debugfs setting, by default KSM's use_zero_pages",
             "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
- + " hugetlb-pool"),
+                    + " hugetlb-pool"),
     VIEW("what is reported: three pages, the process's VMAs, or the system's counters", "pages process system"),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),

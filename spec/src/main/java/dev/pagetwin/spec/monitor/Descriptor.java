@@ -1,0 +1,43 @@
+package dev.pagetwin.spec.monitor;
+
+/**
+ * A valid entry of an arm64 page table, at any level (Arm ARM, "Translation table descriptor formats").
+ *
+ * @param frame the first page frame that it maps, or that of the next table
+ * @param table whether it points to a table. A walk cache holds such an entry; its further fields are false.
+ * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
+ * @param dirty whether a write needs no update of the entry
+ * @param young the access flag
+ */
+public record Descriptor(
+        long frame,
+        boolean table,
+        boolean contiguous,
+        boolean tagged,
+        boolean user,
+        boolean executable,
+        boolean writable,
+        boolean dirty,
+        boolean young) {
+
+    /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
+    boolean mapsLike(Descriptor other) {
+        return frame == other.frame && table == other.table && contiguous == other.contiguous;
+    }
+
+    /** The first write through a clean entry reads the page table again, so only a dirty one allows writes. */
+    boolean allowsNoMoreThan(Descriptor other) {
+        return tagged == other.tagged
+                && (other.user || !user)
+                && (other.executable || !executable)
+                && (other.dirty || !dirty);
+    }
+
+    boolean exposesTags() {
+        return tagged && user;
+    }
+
+    Descriptor old() {
+        return new Descriptor(frame, table, contiguous, tagged, user, executable, writable, dirty, false);
+    }
+}

@@ -1,0 +1,22 @@
+package dev.pagetwin.spec.monitor;
+
+/** Where Linux departs from an {@link MmuRule} on purpose. The model's implementations get none of these. */
+public enum Exemption {
+    /** A TLB entry that allows less than the PTE costs one fault. Source: {@code flush_tlb_fix_spurious_fault}. */
+    SPURIOUS_FAULT,
+    /**
+     * A thread may fill a PTE that another has cleared and has yet to flush. The old frame stays allocated until then,
+     * and the other thread must still flush. Source: {@code struct mmu_gather}, {@code flush_tlb_batched_pending}.
+     */
+    DEFERRED_FLUSH,
+    /**
+     * {@code MADV_FREE} makes a PTE old and clean with a plain store, since a write that races with it may be lost
+     * anyway. Source: {@code __clear_young_dirty_ptes}.
+     */
+    LAZY_FREE,
+    /**
+     * An address space that never runs again frees its frames without a flush, since its ASID is not reused before all
+     * TLBs are flushed. Source: arm64's {@code tlb_flush} with {@code fullmm}.
+     */
+    DEAD_ASID
+}

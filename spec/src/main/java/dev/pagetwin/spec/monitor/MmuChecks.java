@@ -1,0 +1,68 @@
+package dev.pagetwin.spec.monitor;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The {@link MmuRule}s, applied to the events of a model or a kernel. */
+public final class MmuChecks {
+    private final Set<Exemption> granted;
+    private final long[] reached = new long[MmuRule.values().length];
+    private final long[] exempted = new long[Exemption.values().length];
+    private final List<Breach> breaches = new ArrayList<>();
+
+    private MmuChecks(Set<Exemption> granted) {
+        this.granted = granted;
+    }
+
+    /**
+     * @param events of all CPUs, in their order. Before the first, the TLBs agree with the page tables.
+     * @param bbmLevel the field BBM of {@code ID_AA64MMFR2_EL1}
+     */
+    public static MmuChecks of(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
+        MmuChecks checks = new MmuChecks(granted);
+        Tlb tlb = new Tlb(checks, bbmLevel);
+        TagExposure tags = new TagExposure(checks);
+        for (MmuEvent event : events) {
+            tlb.apply(event);
+            tags.apply(event);
+        }
+        tlb.end();
+        return checks;
+    }
+
+    /** In the order in which they became certain. */
+    public List<Breach> breaches() {
+        return breaches;
+    }
+
+    /** How often the rule's precondition held. */
+    public long reached(MmuRule rule) {
+        return reached[rule.ordinal()];
+    }
+
+    /** How often it was needed. */
+    public long exempted(Exemption exemption) {
+        return exempted[exemption.ordinal()];
+    }
+
+    /** Counts a check, which has found this breach or none. */
+    void expect(MmuRule rule, @Nullable Breach breach) {
+        reached[rule.ordinal()]++;
+        if (breach != null) {
+            add(breach);
+        }
+    }
+
+    /** Returns true. */
+    boolean add(Breach breach) {
+        return breaches.add(breach);
+    }
+
+    /** Ask only where it is needed, since that is counted. */
+    boolean exempts(Exemption exemption) {
+        exempted[exemption.ordinal()] += granted.contains(exemption) ? 1 : 0;
+        return granted.contains(exemption);
+    }
+}

@@ -1,0 +1,68 @@
+package dev.pagetwin.spec.monitor;
+
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** What a CPU does that matters to user translations. Addresses and sizes are in pages. */
+public sealed interface MmuEvent {
+    /**
+     * A place in a page table.
+     *
+     * @param page the first that it translates
+     * @param block how many neighbours at its level make a contiguous block
+     */
+    record Entry(int asid, long page, long pages, int block) {
+        /** The pages that one TLB entry for this descriptor may translate. They are aligned to their number. */
+        long reach(Descriptor descriptor) {
+            return descriptor.contiguous() ? pages * block : pages;
+        }
+    }
+
+    /**
+     * An entry was written; null is an invalid one. A table that is linked or unlinked gives one for each of its entries.
+     *
+     * @param atomic whether the old value was read in the same access
+     * @param cpus one bit for each CPU that has run this address space
+     */
+    record Stored(
+            Entry entry, @Nullable Descriptor was, @Nullable Descriptor now, boolean atomic, int cpus, long thread)
+            implements MmuEvent {
+        /** Whether other CPUs may hold the old translation. */
+        boolean beyond(int cpu) {
+            return cpus != 1 << cpu;
+        }
+    }
+
+    /**
+     * A {@code TLBI}.
+     *
+     * @param asid or {@link #ANY}
+     * @param end exclusive
+     * @param hint the pages of the leaf entries that it is for, or {@link #ANY}
+     * @param lastLevel whether it spares the walk caches
+     * @param local whether it spares other CPUs
+     */
+    record Invalidated(int asid, long first, long end, long hint, boolean lastLevel, boolean local, int cpu)
+            implements MmuEvent {
+        public static final int ANY = -1;
+    }
+
+    /**
+     * A {@code DSB} that orders stores.
+     *
+     * @param full whether it also waits for this CPU's {@code TLBI}s
+     * @param local whether it holds for this CPU only
+     */
+    record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
+
+    /** A thread returned to user space. */
+    record Returned(int asid, long thread) implements MmuEvent {}
+
+    /** No thread could run, so none was merely preempted before its flush. */
+    record Idle() implements MmuEvent {}
+
+    /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */
+    record Filled(long frame, long thread) implements MmuEvent {}
+
+    /** Tags of a frame were written; {@code all} if by the instructions that initialise or restore whole pages. */
+    record TagsFilled(long frame, boolean all, long thread) implements MmuEvent {}
+}

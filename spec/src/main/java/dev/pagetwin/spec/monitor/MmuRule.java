@@ -1,0 +1,35 @@
+package dev.pagetwin.spec.monitor;
+
+/** Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. */
+public enum MmuRule {
+    /** Otherwise a TLB holds two translations of one address, and may use either or raise a conflict abort. */
+    BREAK_BEFORE_MAKE("BreakBeforeMake", "A PTE is cleared and flushed before its page or mapping size changes."),
+    /**
+     * On a kernel a step ends when the thread that changed the PTE returns to user space, or, if it
+     * is a kernel thread, sleeps. Walk caches count too.
+     */
+    NO_STALE_TRANSLATION("NoStaleTranslation", "After a step, every translation that a TLB may hold matches the PTE."),
+    /** Otherwise a process reaches the frame's next owner, or a walker reads data as descriptors. */
+    NO_REUSE_BEFORE_FLUSH("NoReuseBeforeFlush", "A frame or page table is reused only when no TLB can reach it."),
+    /** Hardware may make it dirty between the kernel's load and its store. */
+    NO_LOST_DIRTY_BIT("NoLostDirtyBit", "A clean PTE that hardware may make dirty is changed only atomically."),
+    /** Otherwise another thread sees the tags of the frame's last owner, or loses those that it stores. */
+    TAGS_BEFORE_MAPPING(
+            "TagsBeforeMapping", "A page's tags are initialised or restored before a PTE gives access to them.");
+
+    private final String title;
+    private final String sentence;
+
+    MmuRule(String title, String sentence) {
+        this.title = title;
+        this.sentence = sentence;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    public String sentence() {
+        return sentence;
+    }
+}

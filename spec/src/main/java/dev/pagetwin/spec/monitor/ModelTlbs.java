@@ -1,0 +1,71 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.monitor.HardwareEvent.Flushed;
+import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import dev.pagetwin.spec.monitor.MmuEvent.Returned;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Applies the {@link MmuRule}s to a step of the model: one thread, atomic PTE accesses, and flushes with their barriers. */
+final class ModelTlbs {
+    private static final Barrier DSB = new Barrier(true, false, 0);
+
+    private ModelTlbs() {}
+
+    /** The breaches of a rule, for any {@link Agent}. {@code block} is the number of PTEs in a contpte block. */
+    static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, int block) {
+        List<Breach> breaches = new ArrayList<>();
+        for (Agent agent : Agent.values()) {
+            List<MmuEvent> events = seenBy(agent, step, block);
+            if (!events.isEmpty()) {
+                events.add(new Returned(0, 0));
+                breaches.addAll(MmuChecks.of(events, 0, Set.of()).breaches());
+            }
+        }
+        breaches.removeIf(breach -> breach.rule() != rule);
+        return breaches;
+    }
+
+    private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int block) {
+        List<MmuEvent> events = new ArrayList<>();
+        for (HardwareEvent event : step) {
+            if (event instanceof PteWritten written) {
+                events.add(stored(written, block));
+            } else if (event instanceof Flushed flush && flush.agents().contains(agent)) {
+                long end = flush.last().index() + 1;
+                events.add(DSB);
+                events.add(new Invalidated(
+                        flush.mm().index(), flush.first().index(), end, Invalidated.ANY, true, false, 0));
+                events.add(DSB);
+            }
+        }
+        return events;
+    }
+
+    static Stored stored(PteWritten written, int block) {
+        Entry entry = new Entry(written.mm().index(), written.va().index(), 1, block);
+        return new Stored(entry, descriptor(written.was()), descriptor(written.now()), true, 1, 0);
+    }
+
+    private static @Nullable Descriptor descriptor(@Nullable Translation pte) {
+        return pte == null
+                ? null
+                : new Descriptor(
+                        pte.page().index(),
+                        false,
+                        pte.contiguous(),
+                        pte.tagged(),
+                        true,
+                        false,
+                        pte.writable(),
+                        pte.writes(),
+                        true);
+    }
+}

@@ -1,0 +1,102 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.monitor.Breach.Shortfall;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** A descriptor that has left its page table. A TLB may hold it until a {@code DSB}, a {@code TLBI} and a {@code DSB}. */
+final class StaleTranslation {
+    final Stored store;
+    final Descriptor held;
+
+    /** The first time that nothing ran while a TLB could hold it, or null. */
+    MmuEvent.@Nullable Idle idle;
+
+    /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
+    private int orderedOn;
+
+    private Shortfall shortfall = Shortfall.NO_TLBI;
+    private @Nullable Invalidated closest;
+
+    /** One bit for each CPU whose next full barrier completes the flush. */
+    private int invalidatedBy;
+
+    StaleTranslation(Stored store, Descriptor held) {
+        this.store = store;
+        this.held = held;
+    }
+
+    void invalidate(Invalidated tlbi) {
+        Shortfall left = shortfallOf(tlbi);
+        if (left.compareTo(shortfall) > 0) {
+            shortfall = left;
+            closest = tlbi;
+        }
+        invalidatedBy |= left == Shortfall.NO_DSB_AFTER ? 1 << tlbi.cpu() : 0;
+    }
+
+    /** A TLB may hold each PTE of a contiguous block by itself, so the flush of one does not do for the others. */
+    private Shortfall shortfallOf(Invalidated tlbi) {
+        Entry entry = store.entry();
+        if (tlbi.asid() != Invalidated.ANY && tlbi.asid() != entry.asid()) {
+            return Shortfall.OTHER_ASID;
+        }
+        if (tlbi.end() <= entry.page() || entry.page() + entry.pages() <= tlbi.first()) {
+            return Shortfall.OTHER_ADDRESS;
+        }
+        boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();
+        if (tlbi.hint() != Invalidated.ANY && !rightLevel) {
+            return Shortfall.OTHER_LEVEL;
+        }
+        if (held.table() && tlbi.lastLevel()) {
+            return Shortfall.LAST_LEVEL_ONLY;
+        }
+        if (tlbi.local() && store.beyond(tlbi.cpu())) {
+            return Shortfall.LOCAL_ONLY;
+        }
+        return (orderedOn & 1 << tlbi.cpu()) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
+    }
+
+    /** Returns whether no TLB holds it any more. */
+    boolean await(Barrier dsb) {
+        if (dsb.local() && store.beyond(dsb.cpu())) {
+            return false;
+        }
+        orderedOn |= 1 << dsb.cpu();
+        return dsb.full() && (invalidatedBy & 1 << dsb.cpu()) != 0;
+    }
+
+    /** Whether a TLB could then hold two translations of one address. A table conflicts only in its own place. */
+    boolean conflictsWith(Entry entry, Descriptor made) {
+        Entry own = store.entry();
+        if (own.asid() != entry.asid()) {
+            return false;
+        }
+        if (own.page() == entry.page() && own.pages() == entry.pages()) {
+            return !held.mapsLike(made);
+        }
+        long old = own.reach(held);
+        long now = entry.reach(made);
+        return old != now && (own.page() ^ entry.page()) < Math.max(old, now) && !(old > now ? held : made).table();
+    }
+
+    /** Whether both map the same memory, in pieces of another size. */
+    boolean differsOnlyInSize(Entry entry, Descriptor made) {
+        return held.table() != made.table()
+                || !held.table() && held.frame() - store.entry().page() == made.frame() - entry.page();
+    }
+
+    /** Whether it leads to a frame that the page table has given up. */
+    boolean aloneReaches(long frame) {
+        Descriptor now = store.now();
+        long frames = held.table() ? 1 : store.entry().pages();
+        return held.frame() <= frame && frame < held.frame() + frames && (now == null || !now.mapsLike(held));
+    }
+
+    Breach breach(MmuRule rule, MmuEvent tooEarly) {
+        return new Breach(rule, store, shortfall, closest, tooEarly);
+    }
+}

@@ -1,0 +1,72 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.monitor.MmuEvent.Filled;
+import dev.pagetwin.spec.monitor.MmuEvent.Returned;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * {@link MmuRule#TAGS_BEFORE_MAPPING}. Hardware cannot tell a new page from an old one that is cleared, so only what one
+ * thread does before it returns to user space is compared.
+ */
+final class TagExposure {
+    private final MmuChecks checks;
+
+    /** By frame. The order of the two does not matter: hugetlb copies all tags of a folio before most of its data. */
+    private final Map<Long, Filled> newData = new HashMap<>();
+
+    private final Map<Long, TagsFilled> newTags = new HashMap<>();
+
+    /** By frame: the store that has given access to its tags. */
+    private final Map<Long, Stored> exposed = new HashMap<>();
+
+    TagExposure(MmuChecks checks) {
+        this.checks = checks;
+    }
+
+    void apply(MmuEvent event) {
+        if (event instanceof Stored store) {
+            store(store);
+        } else if (event instanceof Filled fill) {
+            newData.put(fill.frame(), fill);
+            exposed.remove(fill.frame());
+        } else if (event instanceof TagsFilled tags) {
+            newTags.put(tags.frame(), tags);
+            newData.remove(tags.frame());
+            Stored early = exposed.remove(tags.frame());
+            if (early != null && tags.all() && early.thread() == tags.thread()) {
+                checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
+            }
+        } else if (event instanceof Returned back) {
+            newData.values().removeIf(fill -> fill.thread() == back.thread());
+            newTags.values().removeIf(tags -> tags.thread() == back.thread());
+            exposed.values().removeIf(store -> store.thread() == back.thread());
+        }
+    }
+
+    private void store(Stored store) {
+        Descriptor was = store.was();
+        Descriptor now = store.now();
+        boolean before = was != null && was.exposesTags();
+        boolean after = now != null && now.exposesTags();
+        if (was != null && now != null && before == after && was.frame() == now.frame()) {
+            return;
+        }
+        for (long i = 0; was != null && before && i < store.entry().pages(); i++) {
+            exposed.remove(was.frame() + i);
+        }
+        for (long i = 0; now != null && after && i < store.entry().pages(); i++) {
+            Filled fill = newData.remove(now.frame() + i);
+            TagsFilled tags = newTags.remove(now.frame() + i);
+            boolean untagged = fill != null
+                    && fill.thread() == store.thread()
+                    && (tags == null || tags.thread() != store.thread());
+            checks.expect(
+                    MmuRule.TAGS_BEFORE_MAPPING,
+                    untagged ? new Breach(MmuRule.TAGS_BEFORE_MAPPING, store, null, null, fill) : null);
+            exposed.put(now.frame() + i, store);
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package dev.pagetwin.spec.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.spec.monitor.Breach.Shortfall;
+import dev.pagetwin.spec.monitor.MmuEvent.Barrier;
+import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import dev.pagetwin.spec.monitor.MmuEvent.Filled;
+import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
+import dev.pagetwin.spec.monitor.MmuEvent.Returned;
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class MmuChecksTest {
+    private static final int ANY = Invalidated.ANY;
+    private static final long THREAD = 1;
+    private static final long OTHER = 2;
+    private static final int BOTH_CPUS = 3;
+    private static final Entry PTE = new Entry(7, 512, 1, 16);
+    private static final Entry NEIGHBOUR = new Entry(7, 513, 1, 16);
+    private static final Entry PMD = new Entry(7, 512, 512, 16);
+    private static final Descriptor DIRTY = page(1024, "dirty");
+    private static final Descriptor TABLE = new Descriptor(9, true, false, false, false, false, false, false, false);
+    private static final Barrier STORES = new Barrier(false, false, 0);
+    private static final Barrier FULL = new Barrier(true, false, 0);
+    private static final Invalidated FLUSH = new Invalidated(7, 512, 513, ANY, false, false, 0);
+    private static final Returned BACK = new Returned(7, THREAD);
+    private static final Stored CLEAR = store(PTE, DIRTY, null);
+    private static final Stored OTHER_FRAME = store(PTE, null, page(2048, "dirty"));
+
+    private static Descriptor page(long frame, String bits) {
+        return new Descriptor(
+                frame,
+                false,
+                bits.contains("cont"),
+                bits.contains("tagged"),
+                !bits.contains("no-access"),
+                bits.contains("exec"),
+                bits.contains("dirty") || bits.contains("clean"),
+                bits.contains("dirty"),
+                !bits.contains("old"));
+    }
+
+    private static Stored store(Entry entry, Descriptor was, Descriptor now) {
+        return new Stored(entry, was, now, true, BOTH_CPUS, THREAD);
+    }
+
+    private static List<Breach> breaches(MmuEvent... events) {
+        return MmuChecks.of(List.of(events), 2, EnumSet.allOf(Exemption.class)).breaches();
+    }
+
+    private static List<MmuRule> broken(MmuEvent... events) {
+        return breaches(events).stream().map(Breach::rule).toList();
+    }
+
+    private static List<Shortfall> shortfalls(MmuEvent... events) {
+        return breaches(events).stream().map(Breach::shortfall).toList();
+    }
+
+    /** The events pass with the exemption, and only with it. */
+    private static void needs(Exemption exemption, MmuRule rule, MmuEvent... events) {
+        MmuChecks granted = MmuChecks.of(List.of(events), 2, Set.of(exemption));
+        assertThat(granted.breaches()).isEmpty();
+        assertThat(granted.exempted(exemption)).isPositive();
+        assertThat(MmuChecks.of(List.of(events), 2, EnumSet.complementOf(EnumSet.of(exemption)))
+                        .breaches())
+                .extracting(Breach::rule)
+                .containsExactly(rule);
+    }
+
+    @Test
+    void aCompleteFlushPassesAndIsCounted() {
+        MmuChecks checks = MmuChecks.of(List.of(CLEAR, STORES, FLUSH, FULL, OTHER_FRAME, BACK, BACK), 0, Set.of());
+        assertThat(checks.breaches()).isEmpty();
+        assertThat(checks.reached(MmuRule.BREAK_BEFORE_MAKE)).isOne();
+        assertThat(checks.reached(MmuRule.NO_STALE_TRANSLATION)).isOne();
+    }
+
+    @Test
+    void aBreachSaysWhatTheClosestFlushLacked() {
+        Invalidated otherAsid = new Invalidated(8, 512, 513, ANY, false, false, 0);
+        assertThat(shortfalls(CLEAR, FULL, BACK)).containsExactly(Shortfall.NO_TLBI);
+        assertThat(shortfalls(CLEAR, STORES, otherAsid, FULL, BACK)).containsExactly(Shortfall.OTHER_ASID);
+        for (long first : List.of(511L, 513L)) {
+            Invalidated beside = new Invalidated(ANY, first, first + 1, ANY, false, false, 0);
+            assertThat(shortfalls(CLEAR, STORES, beside, otherAsid, FULL, BACK))
+                    .containsExactly(Shortfall.OTHER_ADDRESS);
+        }
+        assertThat(shortfalls(CLEAR, STORES, new Invalidated(7, 512, 513, 512, true, false, 0), FULL, BACK))
+                .containsExactly(Shortfall.OTHER_LEVEL);
+        assertThat(shortfalls(CLEAR, new Barrier(true, false, 1), FLUSH, FULL, BACK))
+                .containsExactly(Shortfall.NO_DSB_BEFORE);
+        assertThat(shortfalls(CLEAR, FLUSH, FULL, BACK)).containsExactly(Shortfall.NO_DSB_BEFORE);
+        assertThat(shortfalls(CLEAR, STORES, FLUSH, STORES, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
+        assertThat(shortfalls(CLEAR, STORES, FLUSH, new Barrier(true, false, 1), BACK))
+                .containsExactly(Shortfall.NO_DSB_AFTER);
+    }
+
+    @Test
+    void aLocalFlushIsEnoughOnlyIfNoOtherCpuHasRunTheProcess() {
+        Invalidated local = new Invalidated(7, 512, 513, ANY, false, true, 0);
+        Barrier here = new Barrier(true, true, 0);
+        assertThat(shortfalls(CLEAR, STORES, local, FULL, BACK)).containsExactly(Shortfall.LOCAL_ONLY);
+        assertThat(shortfalls(CLEAR, STORES, FLUSH, here, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
+        assertThat(broken(new Stored(PTE, DIRTY, null, true, 1, THREAD), here, local, here, BACK))
+                .isEmpty();
+    }
+
+    @Test
+    void aTableNeedsAFlushOfTheWalkCaches() {
+        Stored unlink = store(PMD, TABLE, null);
+        assertThat(shortfalls(unlink, STORES, new Invalidated(7, 600, 601, ANY, true, false, 0), FULL, BACK))
+                .containsExactly(Shortfall.LAST_LEVEL_ONLY);
+        assertThat(shortfalls(unlink, STORES, new Invalidated(7, 600, 601, 512, false, false, 0), FULL, BACK))
+                .containsExactly(Shortfall.OTHER_LEVEL);
+        assertThat(broken(unlink, STORES, new Invalidated(7, 600, 601, 1, false, false, 0), FULL, BACK))
+                .isEmpty();
+    }
+
+    @Test
+    void anotherFrameOrSizeNeedsABreak() {
+        Descriptor cont = page(1025, "dirty cont");
+        assertThat(broken(CLEAR, OTHER_FRAME)).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
+        assertThat(broken(store(PTE, DIRTY, page(2048, "dirty")))).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
+        assertThat(broken(CLEAR, store(NEIGHBOUR, null, cont))).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
+        assertThat(broken(store(PMD, DIRTY, TABLE))).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
+        assertThat(broken(CLEAR, store(NEIGHBOUR, null, page(5, "dirty")))).isEmpty();
+        assertThat(broken(CLEAR, store(new Entry(7, 528, 1, 16), null, cont))).isEmpty();
+        assertThat(broken(CLEAR, store(new Entry(8, 512, 1, 16), null, cont))).isEmpty();
+    }
+
+    @Test
+    void onlyBbmLevel3AllowsAnotherSizeWithoutABreak() {
+        List<MmuEvent> fold = List.of(CLEAR, store(NEIGHBOUR, null, page(1025, "dirty cont")));
+        assertThat(MmuChecks.of(fold, 2, Set.of()).breaches()).isNotEmpty();
+        assertThat(MmuChecks.of(fold, 3, Set.of()).breaches()).isEmpty();
+        assertThat(MmuChecks.of(List.of(CLEAR, OTHER_FRAME), 3, Set.of()).breaches())
+                .isNotEmpty();
+    }
+
+    @Test
+    void lessAccessNeedsAFlushBeforeTheThreadReturns() {
+        Descriptor all = page(1024, "dirty exec");
+        for (String less : List.of("clean exec", "dirty", "dirty exec no-access", "dirty exec tagged")) {
+            Stored change = store(PTE, all, page(1024, less));
+            assertThat(broken(change, BACK)).as(less).containsExactly(MmuRule.NO_STALE_TRANSLATION);
+            assertThat(broken(change, new Returned(7, OTHER))).isEmpty();
+        }
+        assertThat(broken(store(PTE, DIRTY, page(1024, "dirty old")), BACK)).isEmpty();
+        assertThat(broken(CLEAR, store(PTE, null, DIRTY), BACK)).isEmpty();
+        needs(Exemption.SPURIOUS_FAULT, MmuRule.NO_STALE_TRANSLATION, store(PTE, page(1024, ""), DIRTY), BACK);
+    }
+
+    @Test
+    void aThreadThatNeverReturnsMustFlushToo() {
+        MmuEvent idle = new MmuEvent.Idle();
+        Returned process = new Returned(7, OTHER);
+        assertThat(broken(CLEAR, idle, process)).containsExactly(MmuRule.NO_STALE_TRANSLATION);
+        assertThat(broken(CLEAR, idle, new Returned(8, OTHER), STORES, FLUSH, FULL, process))
+                .isEmpty();
+        assertThat(broken(idle, CLEAR, process)).as("preempted").isEmpty();
+        assertThat(broken(BACK, CLEAR, idle, process)).as("in a system call").isEmpty();
+    }
+
+    @Test
+    void anotherThreadMayFillAPteWhoseFlushIsPending() {
+        Stored fault = new Stored(PTE, null, page(2048, "dirty"), false, 1, OTHER);
+        needs(Exemption.DEFERRED_FLUSH, MmuRule.BREAK_BEFORE_MAKE, CLEAR, fault, STORES, FLUSH, FULL, BACK);
+        assertThat(broken(CLEAR, fault, BACK)).containsExactly(MmuRule.NO_STALE_TRANSLATION);
+    }
+
+    @Test
+    void aFrameOrTableIsReusedOnlyAfterItsFlush() {
+        Returned sibling = new Returned(7, OTHER);
+        assertThat(broken(CLEAR, new Filled(1024, OTHER), STORES, FLUSH, FULL, BACK))
+                .containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
+        assertThat(broken(store(PMD, DIRTY, null), new Filled(1535, OTHER), sibling))
+                .containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
+        assertThat(broken(store(PMD, TABLE, null), new Filled(9, OTHER), sibling))
+                .containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
+        assertThat(broken(store(PMD, TABLE, null), new Filled(10, OTHER), sibling))
+                .isEmpty();
+        assertThat(broken(store(PTE, DIRTY, page(1024, "")), new Filled(1024, OTHER), sibling))
+                .isEmpty();
+        needs(
+                Exemption.DEAD_ASID,
+                MmuRule.NO_REUSE_BEFORE_FLUSH,
+                CLEAR,
+                new Filled(1024, OTHER),
+                new Returned(8, OTHER));
+    }
+
+    @Test
+    void aCleanPteIsChangedAtomically() {
+        Descriptor clean = page(1024, "clean");
+        assertThat(broken(new Stored(PTE, clean, null, false, 1, THREAD))).containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
+        assertThat(broken(store(PTE, clean, null))).isEmpty();
+        assertThat(broken(new Stored(PTE, clean, DIRTY, false, 1, THREAD))).isEmpty();
+        assertThat(broken(new Stored(PTE, page(1024, ""), null, false, 1, THREAD)))
+                .isEmpty();
+        needs(
+                Exemption.LAZY_FREE,
+                MmuRule.NO_LOST_DIRTY_BIT,
+                new Stored(PTE, clean, page(1024, "clean old"), false, 1, THREAD));
+    }
+
+    @Test
+    void tagsAreWrittenBeforeTheyAreMapped() {
+        Stored map = store(PTE, null, page(1024, "tagged"));
+        Filled data = new Filled(1024, THREAD);
+        TagsFilled tags = new TagsFilled(1024, true, THREAD);
+        assertThat(broken(data, map)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
+        assertThat(broken(map, tags)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
+        assertThat(broken(data, store(PTE, page(1024, ""), page(1024, "tagged"))))
+                .containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
+        assertThat(broken(data, tags, map)).isEmpty();
+        assertThat(broken(tags, data, map)).isEmpty();
+        assertThat(broken(data, new TagsFilled(1024, true, OTHER), new Returned(7, OTHER), map))
+                .isEmpty();
+        assertThat(broken(new TagsFilled(1024, true, OTHER), data, map)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
+        assertThat(broken(data, BACK, map, BACK, tags)).isEmpty();
+        assertThat(broken(new Filled(1024, OTHER), map, new TagsFilled(1024, false, THREAD)))
+                .isEmpty();
+        assertThat(broken(data, store(PTE, null, page(1024, "tagged no-access"))))
+                .isEmpty();
+        assertThat(broken(map, store(PTE, page(1024, "tagged"), null), tags)).isEmpty();
+    }
+}
