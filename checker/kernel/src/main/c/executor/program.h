@@ -89,6 +89,14 @@ static void schedule(struct thread *self)
 	spin_until(start);
 }
 
+/* The pages whose state the host checks. A call that names none gets the first and another one. */
+static struct range range_of(const struct call *call)
+{
+	int pages = call->va || call->len > 1 ? call->len : 1 + shared->next % shared->setup.pages;
+
+	return (struct range){ address_of(call->va), pages * shared->unit };
+}
+
 static void run_call(struct thread *self, long prepared)
 {
 	const struct call *call = &self->call;
@@ -100,7 +108,8 @@ static void run_call(struct thread *self, long prepared)
 		schedule(self);
 	if (injector > 0)
 		print(injector, "%d", call->fail_nth);
-	send(self, MESSAGE_BEGIN, 0);
+	self->message.range = range_of(call);
+	send(self, MESSAGE_BEGIN, sizeof(struct range));
 	result.start = now();
 	result.value = result.value ?: make_call(self);
 	result.end = now();

@@ -2,8 +2,8 @@
 /*
  * A QEMU plugin that connects the executor to the host through QEMU's stdin and stdout. The guest's
  * clock stands still while the plugin waits, so a run does not depend on the host's speed. The
- * plugin also reads page tables, counts instructions, and records which kernel code ran. It knows
- * the arm64 architecture, and nothing of Linux.
+ * plugin also watches page tables, counts instructions, and records which kernel code ran. It knows
+ * the arm64 architecture, and only state.c knows Linux.
  */
 #define _GNU_SOURCE
 #include <link.h>
@@ -17,8 +17,11 @@
 
 #include "protocol.h"
 
+#include "guest.h"
+#include "monitor.h"
 #include "qemu.h"
 #include "snapshot.h"
+#include "state.h"
 
 enum {
 	MAX_BLOCKS = 1 << 19,
@@ -33,27 +36,9 @@ enum {
 	CONTEXT_FRAMES = 5,
 	POINTS_PER_CONTEXT = 2
 };
-enum {
-	X0,
-	FP = 29,
-	LR,
-	ZERO_REGISTER,
-	PC = ZERO_REGISTER,
-	PSTATE,
-	TTBR0,
-	TTBR1,
-	TCR,
-	REGISTERS
-};
-enum {
-	PTE_VALID = 1,
-	PTE_TABLE = 2,
-	PTE_READ_ONLY = 1 << 7
-};
 
 #define HVC 0xd4000002
 #define PSCI_SYSTEM_RESET 0x84000009
-#define ADDRESS_MASK ((1UL << 48) - 1)
 
 struct counters {
 	/* Instructions since the last message. */
@@ -89,6 +74,7 @@ static u8 marks[TEXT_INSTRUCTIONS / 8];
 /* The last stays empty. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
+static int monitoring;
 /* What this QEMU lacks for snapshots, or NULL. */
 static const char *lacking;
 /* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
@@ -103,7 +89,7 @@ void fail(const char *why)
 	_exit(1);
 }
 
-static void emit(int type, int index, const void *payload, int size)
+void emit(int type, int index, const void *payload, int size)
 {
 	int header[] = { type, index, size };
 
@@ -120,7 +106,9 @@ static void receive(void *to, size_t size)
 
 static void find_registers(void)
 {
-	static const char *const names[] = { "pc", "cpsr", "TTBR0_EL1", "TTBR1_EL1", "TCR_EL1" };
+	static const char *const names[] = { "pc",       "sp",        "cpsr",
+		                             "SPSR_EL1", "TTBR0_EL1", "TTBR1_EL1",
+		                             "TCR_EL1",  "TPIDR_EL1", "ID_AA64MMFR2_EL1" };
 	struct array *all = qemu_plugin_get_registers();
 	u64 found = 0;
 
@@ -142,7 +130,7 @@ static void find_registers(void)
 		fail("this QEMU does not show the system registers");
 }
 
-static u64 read_register(int which)
+u64 read_register(int which)
 {
 	static struct array *bytes;
 
@@ -199,20 +187,14 @@ static void map_memory(void)
 		snapshot_fill_tags(STALE_TAG);
 }
 
-static void *physical(u64 address)
+void *physical(u64 address)
 {
 	u64 offset = address - RAM_BASE;
 
 	return offset < NODES * node_size ? nodes[offset / node_size] + offset % node_size : NULL;
 }
 
-struct tables {
-	u64 root;
-	int address_bits;
-	int page_bits;
-};
-
-static struct tables tables_of(int ttbr)
+struct tables tables_of(int ttbr)
 {
 	static const int page_bits[] = { 12, 16, 14, 12 };
 	u64 tcr;
@@ -226,16 +208,20 @@ static struct tables tables_of(int ttbr)
 	};
 }
 
-/* The last descriptor on the way to an address, or 0. *shift is the log2 of the size that it
- * covers. */
-static u64 walk(const struct tables *tables, u64 address, int *shift)
+int root_shift(const struct tables *tables)
+{
+	int top = tables->address_bits - 1;
+
+	return top - (top - tables->page_bits) % (tables->page_bits - 3);
+}
+
+u64 walk(const struct tables *tables, u64 address, int *shift)
 {
 	int index_bits = tables->page_bits - 3;
 	u64 table = tables->root;
 
 	address &= ~0UL >> (64 - tables->address_bits);
-	*shift = tables->address_bits - 1 -
-	         (tables->address_bits - 1 - tables->page_bits) % index_bits;
+	*shift = root_shift(tables);
 	for (;; *shift -= index_bits) {
 		u64 *entry =
 			physical(table + (address >> *shift) % (1 << index_bits) * sizeof(u64));
@@ -248,14 +234,14 @@ static u64 walk(const struct tables *tables, u64 address, int *shift)
 	}
 }
 
-static void *translate(const struct tables *tables, u64 address, u64 forbidden_bits)
+u64 translate(const struct tables *tables, u64 address, u64 forbidden_bits)
 {
 	int shift;
 	u64 entry = walk(tables, address, &shift);
 
 	if (!(entry & PTE_VALID) || entry & forbidden_bits)
-		return NULL;
-	return physical((entry & ADDRESS_MASK & -(1UL << shift)) + address % (1UL << shift));
+		return 0;
+	return (entry & ADDRESS_MASK & -(1UL << shift)) + address % (1UL << shift);
 }
 
 static void emit_page_tables(const struct tables *tables, const struct message *message)
@@ -296,6 +282,7 @@ static void emit_cost(int call)
 static void finish_request(int type, const void *payload, int size)
 {
 	emit_coverage(NO_CALL);
+	monitor_emit(NO_CALL);
 	for (u32 i = 0; i < reached_count; i++)
 		counters->ran[reached[i]] = 0;
 	reached_count = 0;
@@ -303,6 +290,7 @@ static void finish_request(int type, const void *payload, int size)
 	emit(MESSAGE_WORK, 0, &work, sizeof(work));
 	work = 0;
 	begun_call = NO_CALL;
+	state_forget();
 	emit(type, 0, payload, size);
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
@@ -351,6 +339,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		emit_page_tables(tables, message);
 		break;
 	case MESSAGE_BEGIN:
+		if (!calls[0].hugetlb)
+			state_before_call(message->index, tables, &message->range);
 		begun_call = message->index;
 		cost_before = cost;
 		cost_before.instructions = work;
@@ -369,6 +359,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		if (message->type == MESSAGE_RESULT) {
 			emit_cost(message->index);
 			emit_coverage(message->index);
+			monitor_emit(message->index);
 		}
 	}
 }
@@ -378,14 +369,17 @@ static void on_hypercall(unsigned int cpu, void *rest)
 {
 	struct tables tables = tables_of(TTBR0);
 	u64 address = read_register(X0);
-	struct message *message =
-		address % sizeof(*message) ? NULL : translate(&tables, address, PTE_READ_ONLY);
+	struct message *message = address % sizeof(*message)
+	                                  ? NULL
+	                                  : physical(translate(&tables, address, PTE_READ_ONLY));
 
 	if (!message || message->done)
 		return;
 	counters->points_left = 0;
 	work += counters->instructions - (u64)rest;
 	counters->instructions = (u64)rest;
+	if (message->type == MESSAGE_STEP)
+		state_after_step();
 	if (message->type == MESSAGE_READY ||
 	    (message->type == MESSAGE_STEP &&
 	     (repeating || message->index == (u32)request.argument))) {
@@ -405,15 +399,13 @@ static void on_firmware_call(unsigned int cpu, void *unused)
 		stop_guest(cpu, MESSAGE_RESET, NULL, 0);
 }
 
-/* Appends the kernel's return addresses, by its frame pointers. Returns the new depth. */
-static int unwind(u64 *stack, int depth, int max_depth)
+int unwind(const struct tables *kernel, u64 *stack, int depth, int max_depth)
 {
-	struct tables tables = tables_of(TTBR1);
 	u64 frame = read_register(FP);
 	u64 *record;
 
 	while (depth < max_depth && frame >> 63 && frame % 16 == 0 &&
-	       (record = translate(&tables, frame, 0))) {
+	       (record = physical(translate(kernel, frame, 0)))) {
 		frame = record[0];
 		stack[depth++] = record[1];
 	}
@@ -435,7 +427,8 @@ static int boot_goes_on(void)
 static void on_stall(unsigned int cpu, void *unused)
 {
 	u64 stack[MAX_FRAMES] = { 0 };
-	int depth = unwind(stack, 1, MAX_FRAMES);
+	struct tables kernel = tables_of(TTBR1);
+	int depth = unwind(&kernel, stack, 1, MAX_FRAMES);
 
 	stack[0] = read_register(PC);
 	if (!booted && boot_goes_on())
@@ -464,13 +457,15 @@ static void on_point(unsigned int cpu, void *data)
 	const struct block *block = data;
 	struct point point = { counters->instructions, 0, block->first };
 	u64 stack[CONTEXT_FRAMES];
+	struct tables kernel;
 
 	if (!counters->points_left)
 		return;
 	counters->points_left--;
 	point.mark = mark_in(block);
 	stack[0] = read_register(LR);
-	for (int depth = unwind(stack, 1, CONTEXT_FRAMES); depth; depth--)
+	kernel = tables_of(TTBR1);
+	for (int depth = unwind(&kernel, stack, 1, CONTEXT_FRAMES); depth; depth--)
 		point.context = point.context * 1000003 + stack[depth - 1] / sizeof(u32);
 	if (visits[point.context % CONTEXTS] < POINTS_PER_CONTEXT) {
 		visits[point.context % CONTEXTS]++;
@@ -624,8 +619,10 @@ static void on_translate(void *block, void *unused)
 	int point = 0;
 
 	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
-	if (!node_size)
+	if (!node_size) {
 		map_memory();
+		monitor_prepare(NODES * node_size, cpus);
+	}
 	if (address >> 63) {
 		record = record_of(address / sizeof(u32) % TEXT_INSTRUCTIONS, count);
 		point = mark_in(record) != 0;
@@ -645,6 +642,8 @@ static void on_translate(void *block, void *unused)
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, on_marked_branch, READS_REGISTERS,
 				(void *)((u64)word << 32 | (record->first + i)));
+		if (record && monitoring)
+			monitor_instrument(instruction, address + i * sizeof(word), word);
 		if (word == (record ? HVC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,
@@ -705,6 +704,9 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	receive(&size, sizeof(size));
 	receive(settings, size);
 	cpus = machine->cpus;
+	monitoring = argc;
+	if (argc && cpus == 1)
+		state_prepare(argv[0]);
 	lacking = snapshot_prepare();
 	if (lacking)
 		emit(MESSAGE_LACKING, 0, lacking, strlen(lacking));

@@ -13,6 +13,10 @@ enum {
 	READS_REGISTERS
 };
 enum {
+	STORES = 2,
+	LOADS_AND_STORES
+};
+enum {
 	INLINE_ADD
 };
 enum {
@@ -43,6 +47,7 @@ struct machine {
 };
 
 typedef void cpu_callback(unsigned int cpu, void *data);
+typedef void memory_callback(unsigned int cpu, u32 access, u64 address, void *data);
 
 struct array *g_byte_array_new(void);
 struct array *g_byte_array_set_size(struct array *, unsigned int);
@@ -61,6 +66,9 @@ void qemu_plugin_register_atexit_cb(u64, void (*)(void), void *);
  */
 void qemu_plugin_register_vcpu_tb_trans_cb(u64, void *callback, void *);
 void qemu_plugin_register_vcpu_insn_exec_cb(void *, cpu_callback, int, void *);
+void qemu_plugin_register_vcpu_mem_cb(void *, memory_callback, int, int, void *);
+_Bool qemu_plugin_mem_is_store(u32);
+unsigned int qemu_plugin_mem_size_shift(u32);
 void qemu_plugin_register_vcpu_tb_exec_cb(void *, cpu_callback, int, void *);
 void qemu_plugin_register_vcpu_tb_exec_cond_cb(void *, cpu_callback, int, int, struct counter, u64,
                                                void *);

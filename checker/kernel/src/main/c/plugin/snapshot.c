@@ -76,6 +76,7 @@ enum {
 	MAX_CLOCK_SIZE = 256,
 	MAX_DEVICES = 8,
 	TAG_REGION = NODES,
+	PLUGIN_REGION,
 	REGIONS
 };
 
@@ -188,6 +189,8 @@ static struct region *find_region(int index)
 	char name[16] = "mach-virt.tag";
 	void *block;
 
+	if (index == PLUGIN_REGION)
+		return region;
 	if (index != TAG_REGION)
 		snprintf(name, sizeof(name), "m%d", index);
 	block = qemu_ram_block_by_name(name);
@@ -201,6 +204,18 @@ static struct region *find_region(int index)
 u8 *snapshot_ram(int node)
 {
 	return find_region(node)->start;
+}
+
+void *snapshot_allocate(u64 size)
+{
+	struct region *region = &regions[PLUGIN_REGION];
+
+	region->size = (size + CHUNK_SIZE - 1) & -CHUNK_SIZE;
+	region->start = mmap(NULL, region->size, PROT_READ | PROT_WRITE,
+	                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (region->start == MAP_FAILED)
+		fail("out of memory for the copies of page tables");
+	return region->start;
 }
 
 void snapshot_fill_tags(int tag)
@@ -292,7 +307,7 @@ static void restore_piece(const struct region *region, u64 offset, u64 *old)
 	u64 *current = (u64 *)(region->start + offset);
 	int first = 0, end = PIECE_SIZE / sizeof(u64);
 
-	if (region == &regions[TAG_REGION]) {
+	if (region >= &regions[TAG_REGION]) {
 		memcpy(current, old, PIECE_SIZE);
 		return;
 	}

@@ -7,8 +7,11 @@
 /* Reports an error on the console, and ends QEMU. */
 void fail(const char *why) __attribute__((noreturn));
 
+/* Zeroed memory that goes back in time with the guest. Call it once, before the first save. */
+void *snapshot_allocate(u64 size);
+
 /* Call this before the guest starts. Returns the name of something that this QEMU lacks, or NULL.
- * The other functions need it to be NULL. */
+ * The functions below need it to be NULL. */
 const char *snapshot_prepare(void);
 
 /* The RAM of a NUMA node. Writes through this mapping are undone by a restore. */

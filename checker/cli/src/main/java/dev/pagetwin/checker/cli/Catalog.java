@@ -12,6 +12,7 @@ import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
+import dev.pagetwin.checker.kernel.oracle.KernelChecks;
 import dev.pagetwin.checker.linux.build.BuildCache;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
@@ -24,6 +25,7 @@ import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -42,7 +44,20 @@ import java.util.stream.Stream;
 
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
 public record Catalog(List<String> lines, JsonArray json) {
-    private record Property(String name, String kind, String sentence) {}
+    /** {@code modelled} if the model's steps have what it needs. */
+    private record Property(String name, String kind, String sentence, boolean modelled) {
+        List<String> targets() {
+            return Stream.concat(
+                            modelled ? Stream.of("--design", "--source") : Stream.<String>empty(),
+                            KernelChecks.of(name).targets().stream())
+                    .toList();
+        }
+
+        String onKernels() {
+            KernelChecks.Check check = KernelChecks.of(name);
+            return (check.targets().isEmpty() ? "not on kernels: " : "on kernels ") + check.how();
+        }
+    }
 
     public static Catalog designs() {
         return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), Catalog::json);
@@ -74,11 +89,20 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     public static Catalog invariants() {
-        List<Property> all = Stream.concat(
-                        Invariants.ALL.stream().map(i -> new Property(i.name(), "invariant", i.sentence())),
-                        Monitors.ALL.stream().map(m -> new Property(m.name(), "monitor", m.sentence())))
-                .toList();
-        return of(all, one -> List.of(one.name() + " (" + one.kind() + ")", one.sentence()), Catalog::json);
+        Map<String, Property> all = new LinkedHashMap<>();
+        Invariants.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "invariant", one.sentence(), true)));
+        Monitors.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "monitor", one.sentence(), true)));
+        for (MmuRule rule : MmuRule.values()) {
+            all.putIfAbsent(rule.title(), new Property(rule.title(), "monitor", rule.sentence(), false));
+        }
+        return of(
+                List.copyOf(all.values()),
+                one -> List.of(
+                        one.name() + " (" + one.kind() + ")",
+                        one.sentence(),
+                        "checked by " + String.join(", ", one.targets()) + "; " + one.onKernels()
+                                + (one.modelled() ? "" : "; the model has no such events")),
+                Catalog::json);
     }
 
     /** The operations, with the number of values that each argument has within the bounds. */
@@ -176,7 +200,11 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     private static JsonObject json(Property property) {
-        return Json.object("name", property.name(), "kind", property.kind(), "sentence", property.sentence());
+        JsonObject json =
+                Json.object("name", property.name(), "kind", property.kind(), "sentence", property.sentence());
+        json.add("targets", Json.strings(property.targets()));
+        json.addProperty("onKernels", property.onKernels());
+        return json;
     }
 
     private static JsonObject json(OpKind kind, Bounds bounds) {

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Call;
@@ -96,6 +97,42 @@ class CheckLinuxTest {
                 .contains("known WARNING in old_bug (same-on-base)", "1 of 1 changed line ran")
                 .containsPattern("PASS: some calls in 19 states at depth 1; \\d+ transitions ran the patch; no "
                         + "behaviour change in the \\d+ transitions compared$");
+    }
+
+    @Test
+    void aCampaignResumesWithItsOwnSeed() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
+        for (int run = 0; run < 2; run++) {
+            Ran ran = checkAgain("--resume=campaign");
+            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        }
+    }
+
+    @Test
+    void aMissingFlushFailsAndShowsTheTlb() throws IOException {
+        Output.write(directory.resolve("series.mbox"), patch("mm: flush less", "munmap", seed("no-flush on munmap")));
+        Ran ran = checkAgain("--fail-fast", "--html=html");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words())
+                .contains(
+                        "FAIL: NoStaleTranslation in zap_one at call",
+                        "1. a store clears the PTE of 0x7000 in ASID 4 page table: nothing; was frame 0x43201 dirty",
+                        "2. no TLBI follows",
+                        "3. the thread returns to user space");
+        KernelCex cex = KernelCex.parse("", Files.readString(written().get(0)));
+        assertThat(KernelCexPage.html(cex))
+                .contains("<td>no TLBI follows</td><td>nothing</td>", "<b>stale</b> frame 0x43201 dirty");
+    }
+
+    @Test
+    void aBrokenInvariantFailsAtItsCall() {
+        Output.write(
+                directory.resolve("series.mbox"), patch("mm: keep tags", "munmap", seed("orphaned-tags on munmap")));
+        Ran ran = checkAgain("--fail-fast");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).containsPattern("FAIL: NoLeakedTagStorage at call \\d: swap slot 0:12");
     }
 
     @Test

@@ -267,7 +267,12 @@ class CommandsTest {
         assertThat(Ran.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
-        assertThat(list("invariants")).hasSize(Invariants.ALL.size() + Monitors.ALL.size());
+        assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
+        assertThat(Ran.of("list", "invariants").words())
+                .contains(
+                        "checked by --design, --source, --linux; on kernels on the state after each call",
+                        "not on kernels: no kernel has dynamic tag storage",
+                        "NoLostDirtyBit (monitor)");
         assertThat(list("presets")).hasSize(Presets.ALL.size());
         assertThat(Ran.of("list", "bugs").out())
                 .contains(SeededBugs.ALL.stream().map(SeededBug::id).toList());

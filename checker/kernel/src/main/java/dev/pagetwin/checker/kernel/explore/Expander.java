@@ -66,7 +66,7 @@ final class Expander implements AutoCloseable {
         }
         long work = tested.work() + (base == null ? 0 : base.work());
         BitSet coverage = job.checks() == Checks.OBSERVE ? new BitSet() : tested.coverage();
-        return new Expansion(steps, failures, coverage, tested.branches(), work);
+        return new Expansion(steps, failures, coverage, tested.branches(), tested.statistics(), work);
     }
 
     /** Null, unless the job's state is out of reach. It may have been found on the base. */

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.explore.Transition.Result;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Call;
@@ -18,10 +19,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param coverage the instructions that ran on the kernel under test; none with {@link Job.Checks#OBSERVE}
  * @param branches the outcomes of those that the patch has changed
+ * @param statistics the checks of the monitors on that kernel
  * @param work of both guests, in average calls
  */
 public record Expansion(
-        List<Step> steps, List<Failed> failures, BitSet coverage, List<Trace.Branch> branches, long work) {
+        List<Step> steps,
+        List<Failed> failures,
+        BitSet coverage,
+        List<Trace.Branch> branches,
+        Statistics statistics,
+        long work) {
     /** The parts of a {@link Transition}, and what the search needs of it only once. */
     public record Step(
             Call call,

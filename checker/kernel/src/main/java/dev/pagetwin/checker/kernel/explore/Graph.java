@@ -92,6 +92,7 @@ final class Graph {
         coverage.or(expansion.coverage());
         branches.addAll(expansion.branches());
         work += expansion.work();
+        whole.statistics().add(expansion.statistics());
         for (Step step : expansion.steps()) {
             Transition transition = step.from(from);
             put(transition);

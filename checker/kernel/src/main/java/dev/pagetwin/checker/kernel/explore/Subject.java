@@ -4,6 +4,7 @@ import dev.pagetwin.checker.kernel.explore.Alphabet.Move;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -36,6 +37,7 @@ final class Subject implements AutoCloseable {
     private final Image image;
     private final Runner runner;
     private final Set<Trace.Branch> branches = new LinkedHashSet<>();
+    private final Statistics statistics = new Statistics();
     private long instructions;
     private @Nullable Outcome entered;
 
@@ -74,6 +76,10 @@ final class Subject implements AutoCloseable {
         return runner.coverage();
     }
 
+    Statistics statistics() {
+        return statistics;
+    }
+
     List<Trace.Branch> branches() {
         return List.copyOf(branches);
     }
@@ -93,6 +99,7 @@ final class Subject implements AutoCloseable {
     private Outcome counted(Outcome outcome) {
         instructions += REQUEST_COST + outcome.trace().instructionsSincePause();
         branches.addAll(outcome.trace().branches());
+        statistics.addChecks(outcome);
         return outcome;
     }
 

@@ -2,9 +2,6 @@ package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.Trace;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -71,22 +68,5 @@ final class Crashes {
     private static String first(Pattern function, String text) {
         Matcher matcher = function.matcher(text);
         return matcher.find() ? String.valueOf(matcher.group(1)) : "";
-    }
-
-    /** Looks addresses up in the text of {@code /proc/kallsyms}. */
-    static String symbolize(long[] stack, String kallsyms) {
-        NavigableMap<Long, String> symbols = new TreeMap<>();
-        kallsyms.lines()
-                .map(line -> line.split("\\s+"))
-                .filter(words -> words.length > 2 && words[0].matches("\\p{XDigit}{16}"))
-                .forEach(words -> symbols.put(Long.parseUnsignedLong(words[0], 16), words[2]));
-        StringBuilder text = new StringBuilder();
-        for (long address : stack) {
-            Map.Entry<Long, String> symbol = address < 0 ? symbols.floorEntry(address) : null;
-            text.append(symbol == null ? " 0x" : " " + symbol.getValue() + "+0x");
-            text.append(Long.toHexString(symbol == null ? address : address - symbol.getKey()))
-                    .append('\n');
-        }
-        return text.toString();
     }
 }

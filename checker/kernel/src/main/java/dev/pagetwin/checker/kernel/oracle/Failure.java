@@ -28,9 +28,18 @@ public record Failure(
     public enum Source {
         OBSERVATION,
         PAGE_TABLES,
+        /** Those of the specification, on the state after a call. */
+        INVARIANTS,
         LEAK,
+        /** The specification's rules for page tables and TLBs. */
+        MONITOR,
         /** The console, or the watchdog for stalls. */
-        CRASH
+        CRASH;
+
+        /** Whether its failures name a kernel function, and have its stack. */
+        public boolean inKernel() {
+            return this == MONITOR || this == CRASH;
+        }
     }
 
     /** What went wrong. The first seven are those of {@link Violation.Kind}. */
@@ -46,6 +55,8 @@ public record Failure(
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
         BROKEN_CONTPTE(Source.PAGE_TABLES, "broken contpte block"),
         LEAK(Source.LEAK, "leaked"),
+        INVARIANT(Source.INVARIANTS, ""),
+        BREACH(Source.MONITOR, ""),
         WARNING(Source.CRASH, "WARNING"),
         BUG(Source.CRASH, "BUG"),
         OOPS(Source.CRASH, "oops"),
@@ -63,7 +74,7 @@ public record Failure(
 
         /** What precedes the subject in a title. */
         private String prefix() {
-            return this == REPORT ? "" : text + (source == Source.CRASH ? " in " : " ");
+            return text.isEmpty() ? "" : text + (source == Source.CRASH ? " in " : " ");
         }
     }
 
@@ -89,7 +100,7 @@ public record Failure(
             if (title.equals(kind.text)) {
                 return of(kind, 0, "");
             }
-            if (title.startsWith(kind.prefix()) && (source == Source.LEAK || source == Source.CRASH)) {
+            if (title.startsWith(kind.prefix()) && (source != Source.OBSERVATION && source != Source.PAGE_TABLES)) {
                 return new Failure(kind, title.substring(kind.prefix().length()), 0, "", "", null, 0);
             }
         }
@@ -119,9 +130,9 @@ public record Failure(
         return crashed() || kind != Kind.LOST_DATA && kind != Kind.LOST_TAGS && kind != Kind.WRONG_RESULT;
     }
 
-    /** Whether the kernel itself reported something, as this failure or after it. */
+    /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
     public boolean crashed() {
-        return kind.source == Source.CRASH || !detail.isEmpty();
+        return kind.source.inKernel() || !detail.isEmpty();
     }
 
     /** This failure of a repetition, as one of the first run. */

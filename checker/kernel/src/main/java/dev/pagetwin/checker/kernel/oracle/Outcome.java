@@ -29,10 +29,15 @@ public record Outcome(
         Trace trace,
         int judged,
         List<Failure> failures,
-        @Nullable String abandoned) {
+        @Nullable String abandoned,
+        Monitoring monitoring) {
     private static final int SIGKILL = 9;
     private static final long ENOMEM = 12;
     private static final Set<Long> SHORTAGES = Set.of(-5L /* EIO */, -ENOMEM, -14L /* EFAULT */);
+
+    public Outcome(Program program, Trace trace, int judged, List<Failure> failures, @Nullable String abandoned) {
+        this(program, trace, judged, failures, abandoned, Monitoring.NONE);
+    }
 
     private static Outcome of(
             Program program, Trace trace, int judged, @Nullable Failure failure, @Nullable String abandoned) {
@@ -54,8 +59,18 @@ public record Outcome(
         return failures.isEmpty() && abandoned == null && trace.end() == Trace.End.PAUSED;
     }
 
-    /** Judges observations and page tables. */
+    /** Judges observations, page tables and states. What a process has seen says more than a broken invariant. */
     static Outcome judge(Program program, Trace trace, int pageSize) {
+        Outcome seen = judgeCalls(program, trace, pageSize);
+        Monitoring monitoring = Monitoring.of(program.calls(), trace);
+        Failure broken = monitoring.invariants().failure();
+        return broken == null || seen.failure() != null
+                ? new Outcome(program, trace, seen.judged, seen.failures, seen.abandoned, monitoring)
+                : new Outcome(
+                        program, trace, Math.min(seen.judged, broken.call() - 1), List.of(broken), null, monitoring);
+    }
+
+    private static Outcome judgeCalls(Program program, Trace trace, int pageSize) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
             return of(program, trace, 0, null, "the kernel refused the setup");
@@ -152,7 +167,7 @@ public record Outcome(
     }
 
     public Outcome failing(Failure failure) {
-        return new Outcome(program, trace, judged, List.of(failure), null);
+        return new Outcome(program, trace, judged, List.of(failure), null, monitoring);
     }
 
     Outcome alsoFailing(List<Failure> more) {
@@ -163,6 +178,7 @@ public record Outcome(
                         trace,
                         judged,
                         Stream.concat(failures.stream(), more.stream()).toList(),
-                        null);
+                        null,
+                        monitoring);
     }
 }

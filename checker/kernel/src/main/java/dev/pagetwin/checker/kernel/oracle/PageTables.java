@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.vm.MmuTrace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Vma;
@@ -47,6 +48,11 @@ public final class PageTables {
                         call,
                         "page " + (i >> order) + ": the PTE allows " + access + ", the VMA does not");
             }
+            if ((descriptor & USER) != 0 && tagged(descriptor) != vma.has(Vma.Flag.MTE)) {
+                String which =
+                        tagged(descriptor) ? "the PTE is tagged, the VMA is not" : "the VMA is tagged, the PTE is not";
+                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order) + ": " + which);
+            }
             int index = Math.floorMod(i - (memory.setup().get(Arg.BELOW) << order), block);
             String broken =
                     contiguous(descriptor) ? broken(descriptors, i, index, pageSize, memory.pages() << order) : null;
@@ -78,6 +84,10 @@ public final class PageTables {
             }
         }
         return null;
+    }
+
+    private static boolean tagged(long descriptor) {
+        return (descriptor >> 2 & 7) == MmuTrace.TAGGED;
     }
 
     private static boolean writable(long descriptor) {

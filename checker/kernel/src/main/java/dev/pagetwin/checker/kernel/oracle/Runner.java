@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.spec.monitor.Breach;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -72,7 +73,7 @@ public final class Runner implements AutoCloseable {
     private @Nullable Outcome paused;
 
     private Call setup = PLAIN;
-    private @Nullable String kallsyms;
+    private @Nullable Symbols symbols;
     private long cost;
 
     /** The kernel crashed while it booted, or with no call made. */
@@ -143,7 +144,7 @@ public final class Runner implements AutoCloseable {
             }
             vm = image.boot(key);
             coverage.or(vm.bootTrace().coverage());
-            Failure failure = Crashes.find(vm.bootTrace(), 0, stack -> Crashes.symbolize(stack, ""));
+            Failure failure = Crashes.find(vm.bootTrace(), 0, new Symbols("")::stack);
             if (failure != null) {
                 vm.close();
                 throw new Crash(failure);
@@ -183,7 +184,7 @@ public final class Runner implements AutoCloseable {
         }
         reset(program.setup());
         Outcome before = earlier == null ? null : next(earlier, false);
-        if (before != null && (before.crashed() || crash(vm().settle(), 0) != null)) {
+        if (before != null && (before.crashed() || settle() != null)) {
             return before;
         }
         Outcome outcome = resume(program, false);
@@ -211,12 +212,14 @@ public final class Runner implements AutoCloseable {
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
         boolean inCall =
                 stopped && earlier == null && outcome.judged() < program.calls().size();
-        Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0);
-        // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
-        boolean located = earlier != null && trace.completion(earlier.call()) != null;
+        Failure crash = crash(trace, inCall ? outcome.judged() + 1 : 0, outcome.monitoring());
         if (crash == null) {
             return outcome;
         }
+        // A wrong observation names its call, and so is closer to the cause than the crash that follows it.
+        boolean located = earlier != null
+                && trace.completion(earlier.call()) != null
+                && !(crash.kind() == Failure.Kind.BREACH && 0 < crash.call() && crash.call() <= earlier.call());
         return earlier != null && located
                 ? outcome.failing(earlier.followedBy(crash)).alsoFailing(List.of(crash))
                 : outcome.failing(crash);
@@ -269,7 +272,7 @@ public final class Runner implements AutoCloseable {
         if (crash != null) {
             return outcome.alsoFailing(List.of(crash.afterTheCalls()));
         }
-        return outcome.alsoFailing(leaks(growth.usage().gauges(), program));
+        return outcome.alsoFailing(leaks(growth.usage().gauges(), all));
     }
 
     /** The instructions that run in the boot, in some programs and in the deferred work after them. */
@@ -385,10 +388,11 @@ public final class Runner implements AutoCloseable {
         return reading;
     }
 
-    private List<Failure> leaks(Map<String, Long> growth, Program program) {
+    private List<Failure> leaks(Map<String, Long> growth, List<Program> programs) {
         int pageSize = vm().pageSize();
         return Gauge.all(pageSize).stream()
-                .filter(gauge -> growth.containsKey(gauge.name()) && gauge.exactFor(program))
+                .filter(gauge ->
+                        growth.containsKey(gauge.name()) && programs.stream().allMatch(gauge::exactFor))
                 .map(gauge -> {
                     long amount = growth.getOrDefault(gauge.name(), 0L);
                     String message = "each run leaves " + gauge.more(amount, pageSize);
@@ -416,7 +420,7 @@ public final class Runner implements AutoCloseable {
     private Reading settled(Call last) {
         cost += READING_COST;
         Outcome undone = next(new Program(undoing(last), List.of()), false);
-        Failure crash = undone.crashed() ? undone.failure() : crash(vm().settle(), 0);
+        Failure crash = undone.crashed() ? undone.failure() : settle();
         return new Reading(crash == null ? Usage.read(vm()) : Usage.NONE, crash);
     }
 
@@ -425,19 +429,27 @@ public final class Runner implements AutoCloseable {
         return bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 
-    private @Nullable Failure crash(Trace trace, int call) {
-        trace.addCoverageTo(coverage);
-        return Crashes.find(trace, call, this::symbolize);
+    private @Nullable Failure settle() {
+        Trace trace = vm().settle();
+        return crash(trace, 0, Monitoring.of(List.of(), trace));
     }
 
-    private String symbolize(long[] stack) {
-        String symbols = kallsyms;
-        if (symbols == null) {
+    private @Nullable Failure crash(Trace trace, int call, Monitoring monitoring) {
+        trace.addCoverageTo(coverage);
+        Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
+        List<Breach> breaches = monitoring.rules().breaches();
+        return crash != null || breaches.isEmpty() ? crash : BreachReport.of(breaches.get(0), trace.mmu(), symbols());
+    }
+
+    /** It may leave the VM in another state, so it is only for failures that count as a crash. */
+    private Symbols symbols() {
+        Symbols known = symbols;
+        if (known == null) {
             reset(setup);
-            symbols = vm().read("/proc/kallsyms").text();
-            kallsyms = symbols;
+            known = new Symbols(vm().read("/proc/kallsyms").text());
+            symbols = known;
         }
-        return Crashes.symbolize(stack, symbols);
+        return known;
     }
 
     /** Releases the VMs. The next use takes others. */

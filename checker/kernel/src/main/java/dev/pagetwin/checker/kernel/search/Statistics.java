@@ -4,6 +4,10 @@ import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.monitor.MmuChecks;
+import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.SortedMap;
@@ -16,6 +20,12 @@ public final class Statistics {
     public static final String SESSIONS = "sessions";
     /** The part of the budget that is used up, in calls. */
     public static final String SPENT = "budget spent";
+
+    /** The prefixes of the counters for each {@link MmuRule}, {@link Exemption} and invariant. */
+    public static final String MONITOR = "monitor ", EXEMPTION = "exemption ", INVARIANT = "invariant ";
+
+    /** The steps after which the state was read, and those after which the kernel was not at rest. */
+    public static final String STATES = "states read", BUSY_STATES = "states not at rest";
 
     static final String TRIAGE = "cost of triage";
 
@@ -43,7 +53,22 @@ public final class Statistics {
         other.counters.forEach(this::add);
     }
 
+    /** Counts the checks of the monitors and invariants. */
+    public void addChecks(Outcome outcome) {
+        outcome.monitoring().invariants().reached().forEach((name, count) -> add(INVARIANT + name, count));
+        add(STATES, outcome.trace().states().size());
+        add(BUSY_STATES, outcome.trace().busyStates());
+        MmuChecks checks = outcome.monitoring().rules();
+        for (MmuRule rule : MmuRule.values()) {
+            add(MONITOR + rule.title(), checks.reached(rule));
+        }
+        for (Exemption exemption : Exemption.values()) {
+            add(EXEMPTION + Output.lower(exemption), checks.exempted(exemption));
+        }
+    }
+
     void add(Outcome outcome) {
+        addChecks(outcome);
         add("programs", 1);
         add("calls", outcome.judged());
 

@@ -58,7 +58,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** The crash that follows this wrong value, if a kernel has it and its base has only the value. Else null. */
     @Nullable
     Finding crashOnlyOn(Runner tested, Runner base) {
-        boolean followed = failure.crashed() && failure.source() != Failure.Source.CRASH;
+        boolean followed = failure.crashed() && !failure.source().inKernel();
         Finding same = followed ? in(base.run(earlier, program, false)) : null;
         if (same == null || same.failure.crashed()) {
             return null;

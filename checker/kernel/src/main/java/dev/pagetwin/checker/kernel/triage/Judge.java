@@ -148,7 +148,7 @@ public final class Judge {
         if (familiar && !cut.equals(finding) && otherThanLeak(unpatched, finding) != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_LATER);
         }
-        return seen(finding) && ours.source() == Failure.Source.CRASH
+        return seen(finding) && ours.source().inKernel()
                 ? new Unconfirmed(finding, Reason.NEW_WAY_TO_KNOWN_CRASH)
                 : unlessInterrupted(new New(finding));
     }

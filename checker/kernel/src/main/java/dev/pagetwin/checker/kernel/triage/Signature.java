@@ -29,7 +29,7 @@ public record Signature(String title, SortedSet<String> traits) {
 
     static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> traits = new TreeSet<>();
-        if (failure.source() != Failure.Source.CRASH) {
+        if (!failure.source().inKernel()) {
             programs.forEach(program -> traits.addAll(traits(program)));
         }
         return new Signature(failure.title(), traits);

@@ -45,6 +45,7 @@ public final class Protocol {
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
+    static final int EVENT_FRAMES = 6;
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
     static final int MAX_SETTINGS = 64;
@@ -58,6 +59,7 @@ public final class Protocol {
 
     private static final String STRUCTS = """
             typedef unsigned char u8;
+            typedef unsigned short u16;
             typedef unsigned int u32;
             typedef unsigned long u64;
 
@@ -70,6 +72,13 @@ public final class Protocol {
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
             struct cost { u64 instructions, invalidations, interrupts; };
+            struct event {
+            \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
+            \tu64 asid, thread, address, was, now, stack[EVENT_FRAMES];
+            };
+            struct frame { u64 pfn, flags, mapcount, references, slot; };
+            struct slot { u64 entry, use, count, saved_tags; };
+            struct mapping { u64 process, address, descriptor, pfn, slot, exclusive, block_folios; };
             struct page_state { long pagemap, flags, count, resident, node; };
 
             /* Aligned to its size, so that it lies in one page. */
@@ -122,12 +131,26 @@ public final class Protocol {
         POINT,
         TEXT,
         COVERAGE,
+        EVENTS,
+        /** A {@link GuestState}; empty if the kernel was not at rest. */
+        STATE,
         WORK,
         DIED,
         STALL,
         RESET,
         /** What this QEMU lacks for snapshots. */
         LACKING
+    }
+
+    /** The types of {@code struct event}. That of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
+    enum Event {
+        STORE,
+        TLBI,
+        DSB,
+        RETURN,
+        IDLE,
+        FILL,
+        TAG_FILL
     }
 
     private Protocol() {}
@@ -147,6 +170,7 @@ public final class Protocol {
                         "SAMPLES = " + SAMPLES,
                         "BRANCH_NOT_TAKEN = " + BRANCH_NOT_TAKEN,
                         "BRANCH_TAKEN = " + BRANCH_TAKEN,
+                        "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
                         "NO_CALL = " + NO_CALL,
                         "SNAPSHOTS = " + Snapshot.values().length,
@@ -171,6 +195,10 @@ public final class Protocol {
         text.append(enumeration("REQUEST_", Stream.of(Request.values()).map(Enum::name)));
         text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values()).map(Enum::name)));
         text.append(enumeration("MESSAGE_", Stream.of(Message.values()).map(Enum::name)));
+        text.append(enumeration("EVENT_", Stream.of(Event.values()).map(Enum::name)));
+        text.append(enumeration("LAYOUT_", Stream.concat(Layout.names(), Stream.of("VALUES"))));
+        text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values()).map(Enum::name)));
+        text.append(enumeration("SLOT_", Stream.of(GuestState.Use.values()).map(Enum::name)));
         StringJoiner fields = new StringJoiner(", ", "struct call { int type, ", "; };\n");
         for (Arg arg : ARGS) {
             fields.add(arg.name().toLowerCase(Locale.ROOT));

@@ -72,12 +72,15 @@ public final class Trace {
     private final Map<Integer, StringBuilder> texts = new TreeMap<>();
     private final List<Reached> reached = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
+    private final SortedMap<Integer, GuestState> states = new TreeMap<>();
+    private final MmuTrace mmu = new MmuTrace();
     private @Nullable BitSet coverage;
     private long[] stack = {};
     private long waitStatus;
     private long instructions;
     private long earlierInstructions;
     private int earlierReached;
+    private int busyStates;
     private End end = End.DONE;
     private String console = "";
 
@@ -132,6 +135,21 @@ public final class Trace {
     /** Of a boot: the negative errno of each setting that could not be written, by its index. */
     public SortedMap<Integer, Long> refusedSettings() {
         return refusedSettings;
+    }
+
+    /** What the kernel has done to user page tables and to the TLBs since the last pause. */
+    public MmuTrace mmu() {
+        return mmu;
+    }
+
+    /** Since the last pause: the state after each step, by its first call. */
+    public SortedMap<Integer, GuestState> states() {
+        return states;
+    }
+
+    /** How many more were not read, since the kernel was still at work on user memory. */
+    public int busyStates() {
+        return busyStates;
     }
 
     /** The kernel instructions that ran. */
@@ -276,6 +294,14 @@ public final class Trace {
                 texts.computeIfAbsent(call, any -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
             case COVERAGE -> reached.add(new Reached(call, longs(payload)));
+            case EVENTS -> mmu.add(call, payload);
+            case STATE -> {
+                if (payload.hasRemaining()) {
+                    states.put(call, GuestState.decode(payload));
+                } else {
+                    busyStates++;
+                }
+            }
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;
             case DIED -> {

@@ -28,7 +28,8 @@ public record VmConfig(
         int cpus,
         String parameters,
         BitSet marks,
-        List<Setting> settings)
+        List<Setting> settings,
+        Layout layout)
         implements Vm.Image {
     /** The slab caches that are counted exactly: debugging turns their per-CPU caches off. It also poisons them. */
     public static final List<String> COUNTED_SLABS = Stream.concat(
@@ -44,6 +45,9 @@ public record VmConfig(
                             "userfaultfd_ctx_cache"))
             .toList();
 
+    /** Among the kernel's parameters, so that it is part of each replay command. The kernel ignores it. */
+    public static final String NO_MONITORS = "pagetwin.nomonitors";
+
     /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
@@ -56,34 +60,39 @@ public record VmConfig(
             "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
-                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge";
+                    + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge"
+                    + " arm64.nomops";
 
     /** A guest with one CPU, and no parameters, marks or settings. */
     public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
-        this(host, image, initramfs, megabytes, 1, "", new BitSet(), List.of());
+        this(host, image, initramfs, megabytes, 1, "", new BitSet(), List.of(), Layout.NONE);
     }
 
     /** The same guest on another machine, which has its own copies of the files. */
     public VmConfig on(VmHost host, Path image, Path initramfs) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
     }
 
     public VmConfig withSettings(List<Setting> settings) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
     }
 
     public VmConfig withParameters(String parameters) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+    }
+
+    public VmConfig withLayout(Layout layout) {
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
     }
 
     public VmConfig withMarks(BitSet marks) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
     }
 
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
         String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " : "") + parameters;
-        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, marks, settings);
+        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, marks, settings, layout);
     }
 
     @Override
@@ -106,6 +115,11 @@ public record VmConfig(
         return refused;
     }
 
+    /** Whether the plugin reports what the kernel does to page tables and TLBs, and its state after each call. */
+    public boolean monitored() {
+        return !List.of(parameters.split(" ")).contains(NO_MONITORS);
+    }
+
     /** {@link #command} in the sandbox. */
     public List<String> confinedCommand() {
         return host.sandbox().reading(host.plugin(), image, initramfs).wrap(command());
@@ -124,7 +138,10 @@ public record VmConfig(
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));
         }
-        command.addAll(List.of("-plugin", "file=" + host.plugin().toString().replace(",", ",,")));
+        command.addAll(List.of(
+                "-plugin",
+                "file=" + host.plugin().toString().replace(",", ",,")
+                        + (monitored() ? ",layout=" + layout.argument() : "")));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);

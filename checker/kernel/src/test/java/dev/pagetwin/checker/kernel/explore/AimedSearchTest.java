@@ -56,7 +56,10 @@ class AimedSearchTest {
         List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
                 .filter(root -> root.name().startsWith("anon-swap"))
                 .toList();
-        assertThat(FakeSearch.of("", "", CallType.COLD).aim(roots, 2000, 0, 2).search().transitions())
+        assertThat(FakeSearch.of("", "", CallType.COLD)
+                        .aim(roots, 2000, 0, 2)
+                        .search()
+                        .transitions())
                 .filteredOn(one -> one.program().equals(roots.get(1).program()))
                 .extracting(one -> one.from().root().name())
                 .containsExactlyInAnyOrder("anon-swapped", "anon-swapcache");

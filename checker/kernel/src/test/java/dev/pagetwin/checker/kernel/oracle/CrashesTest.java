@@ -13,7 +13,7 @@ class CrashesTest {
     private static final String SYMBOLS = "ffff800000001000 T inner\ngarbage\nffff800000002000 t __arm64_sys_demo\n";
 
     private static Failure find(Trace trace) {
-        return Crashes.find(trace, 7, stack -> Crashes.symbolize(stack, SYMBOLS));
+        return Crashes.find(trace, 7, new Symbols(SYMBOLS)::stack);
     }
 
     @ParameterizedTest

@@ -47,6 +47,14 @@ class PageTablesTest {
         assertThat(check(MAPPED, pageSize, block(pages - 1, pageSize))).contains("broken contpte", "is not valid");
     }
 
+    @Test
+    void aPteIsTaggedIfItsVmaIs() {
+        long tagged = PTE | 1 << 2;
+        assertThat(check(MAPPED, 4096, tagged)).contains("the PTE is tagged, the VMA is not");
+        assertThat(check(MAPPED + " mte=yes", 4096, PTE)).contains("the VMA is tagged, the PTE is not");
+        assertThat(check(MAPPED + " mte=yes", 4096, tagged)).isEqualTo("passes");
+    }
+
     /** Bit 7 is read-only, 10 is the access flag, and 51 makes a read-only PTE writable and clean. */
     @ParameterizedTest
     @CsvSource(textBlock = """

@@ -26,6 +26,7 @@ public final class FakeVm implements Vm {
     public static final int PAGE_SIZE = 4096;
 
     private static final int EINVAL = 22;
+    private static final long TEXT = 0xffffffc080000000L;
     private static final int BLOCK_INSTRUCTIONS = 16;
 
     /** One message of the protocol. */
@@ -108,6 +109,7 @@ public final class FakeVm implements Vm {
                 }
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug.effect());
+                monitor(answer, index, bug.effect());
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
                 instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
@@ -132,6 +134,46 @@ public final class FakeVm implements Vm {
                 .forEach(armed::add);
         state = new State(strikes, armed, false);
         return answer.ending(Protocol.Message.READY);
+    }
+
+    private static void monitor(Answer answer, int index, Effect effect) {
+        if (effect == Effect.ORPHANED_TAGS) {
+            answer.send(Protocol.Message.STATE, index, 0, 1, 12, GuestState.Use.FREE.ordinal(), 0, 1, 0);
+        } else if (effect == Effect.NO_FLUSH || effect == Effect.PLAIN_STORE) {
+            long header = 12L << 48 | 1 << 24 | 12 << 8;
+            long was = effect == Effect.NO_FLUSH ? 0x0048000043201f43L : 0x0048000043201fc3L;
+            long now = effect == Effect.NO_FLUSH ? 0 : 0x0048000043201bc3L;
+            answer.send(
+                    Protocol.Message.EVENTS,
+                    index,
+                    header | Protocol.Event.STORE.ordinal(),
+                    4,
+                    1,
+                    0x7000,
+                    was,
+                    now,
+                    TEXT + 8,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0);
+            answer.send(
+                    Protocol.Message.EVENTS,
+                    index,
+                    header | Protocol.Event.RETURN.ordinal(),
+                    4,
+                    1,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0);
+        }
     }
 
     private void branch(Answer answer, int index, CallType type, List<SeededBug> striking) {
@@ -257,6 +299,7 @@ public final class FakeVm implements Vm {
         Answer answer = newAnswer();
         answer.send(
                 switch (path) {
+                    case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";
                     case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
                     case Gauge.SLAB_DEBUGGING -> "1\n";
                     default -> counters(path);

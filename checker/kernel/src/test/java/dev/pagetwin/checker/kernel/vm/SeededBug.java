@@ -55,6 +55,12 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         SLOW,
         /** The same, but only in a program that never sleeps. */
         UNDISTURBED_SLOW,
+        /** A PTE is cleared, and the call returns without a flush. */
+        NO_FLUSH,
+        /** A clean PTE is made old by a plain store. */
+        PLAIN_STORE,
+        /** A free swap slot has saved tags after the call. */
+        ORPHANED_TAGS,
         /** The type of the call has a marked branch, which is taken only then. This is no bug. */
         BRANCH
     }

@@ -7,6 +7,10 @@ import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.monitor.MmuChecks;
+import dev.pagetwin.spec.monitor.MmuEvent;
+import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
@@ -15,8 +19,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +63,51 @@ class SnapshotTest {
                     Arrays.asList(trace.completion(call), Arrays.toString(trace.pageTables(call)), trace.points(call)));
         }
         return all;
+    }
+
+    @Test
+    void monitoringChangesNoResult() {
+        Program program = Program.parse(PREFIX + "fork child=B; store data=2; madvise.pageout len=16; read len=16");
+        try (Vm watched = QemuVm.boot(stock());
+                Vm plain = QemuVm.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
+            Trace with = watched.run(program, false);
+            Trace without = plain.run(program, false);
+            for (int call = 0; call <= program.calls().size(); call++) {
+                assertThat(with.completion(call).seen())
+                        .isEqualTo(without.completion(call).seen());
+            }
+            assertThat(without.mmu().events()).isEmpty();
+            MmuChecks checks = with.mmu().check(EnumSet.allOf(Exemption.class));
+            assertThat(checks.breaches()).isEmpty();
+            assertThat(MmuRule.values()).allMatch(rule -> checks.reached(rule) > 0);
+
+            List<MmuEvent> noBarriers = with.mmu().events().stream()
+                    .filter(event -> !(event instanceof MmuEvent.Barrier))
+                    .toList();
+            assertThat(MmuChecks.of(noBarriers, 0, EnumSet.allOf(Exemption.class))
+                            .breaches())
+                    .isNotEmpty();
+            watched.reset();
+            assertThat(watched.run(program, false).mmu().events())
+                    .isEqualTo(with.mmu().events());
+        }
+    }
+
+    @Test
+    void aBranchGoesWhereThePluginSays() {
+        BitSet all = new BitSet();
+        all.set(0, Protocol.TEXT_INSTRUCTIONS);
+        try (Vm vm = QemuVm.boot(stock().withMarks(all))) {
+            Trace trace = vm.run(RACE, false);
+            // A branch ends its block, so the next instruction starts one if the branch is not taken.
+            Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()
+                    .collect(Collectors.partitioningBy(
+                            Trace.Branch::taken,
+                            Collectors.mapping(
+                                    branch -> trace.coverage().get(branch.instruction() + 1), Collectors.toList())));
+            assertThat(nextRan.get(false)).hasSizeGreaterThan(1000).containsOnly(true);
+            assertThat(nextRan.get(true)).contains(false);
+        }
     }
 
     @Test

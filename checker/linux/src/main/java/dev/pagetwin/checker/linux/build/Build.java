@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.vm.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,15 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
 
     public Path vmlinux() {
         return directory.resolve("vmlinux");
+    }
+
+    public Layout layout() {
+        Path file = directory.resolve("layout");
+        try {
+            return Layout.parse(Files.readString(file));
+        } catch (IOException e) {
+            throw Directories.failed(file, e);
+        }
     }
 
     public Path config() {

@@ -2,7 +2,9 @@ package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
+import dev.pagetwin.checker.kernel.vm.Layout;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -12,6 +14,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -102,6 +105,28 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             }
         }
         return (int) COMPILED.matcher(log()).results().count();
+    }
+
+    /** For a kernel that was just built: the text of its {@link Layout}. */
+    String layout() {
+        List<String> command = List.of(
+                "bash",
+                "-c",
+                resource("layout"),
+                "layout",
+                resource("layout.c"),
+                workspace.source().toString());
+        return new Subprocess(tools.sandbox()
+                        .reading(workspace.source(), workspace.objects(), wrapper())
+                        .wrap(command))
+                .in(workspace.objects())
+                .run(workspace.directory(), Duration.ofMinutes(10))
+                .out();
+    }
+
+    /** Our part in that. A change needs no new objects. */
+    static String layoutRecipe() {
+        return resource("layout") + resource("layout.c");
     }
 
     private String log() throws IOException {

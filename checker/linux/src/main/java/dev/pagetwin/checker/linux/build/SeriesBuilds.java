@@ -59,7 +59,8 @@ final class SeriesBuilds {
         // With the workspace's name in each key, its lock also guards the kernels' directories.
         String builder = Directories.name(workspace.directory())
                 + tools.run(empty, "gcc", "--version").out()
-                + tools.run(empty, "ld", "--version").out();
+                + tools.run(empty, "ld", "--version").out()
+                + Make.layoutRecipe();
         Snapshot disk = new Snapshot(tree, Overlay.NONE, cache.indexes().resolve(Digest.of(tree.toString())), progress);
         jobs = new Jobs(tree, disk, release, series, config, builder);
         base = jobs.of(series.base(), "");
@@ -195,17 +196,18 @@ final class SeriesBuilds {
         }
         // Another run may be booting it.
         if (!Checksums.intact(kernel(job))) {
-            Directories.whole(kernel(job), directory -> keep(job, configured.notes(), directory));
+            Directories.whole(kernel(job), directory -> keep(job, configured, directory));
         }
         return compiled;
     }
 
-    private void keep(Job job, List<String> notes, Path directory) throws IOException {
+    private void keep(Job job, Configured configured, Path directory) throws IOException {
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
         Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
         Files.copy(workspace.objects().resolve(".config"), directory.resolve("config"));
         Files.write(directory.resolve("inputs"), workspace.inputs(tools));
-        Files.write(directory.resolve("notes"), notes);
+        Files.write(directory.resolve("notes"), configured.notes());
+        Files.writeString(directory.resolve("layout"), configured.make().layout());
         Files.writeString(directory.resolve("source-root"), workspace.source().toString());
         Files.writeString(directory.resolve("description"), job.name());
         Checksums.record(directory);

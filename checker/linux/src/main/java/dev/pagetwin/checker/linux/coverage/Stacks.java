@@ -60,7 +60,10 @@ public final class Stacks {
                 List<Symbol> candidates = candidates(frame);
                 if (candidates.size() == 1) {
                     // Any other frame is a return address, which may belong to the line after the call.
-                    int back = exact.contains(String.valueOf(frame.group("frame"))) ? 0 : INSTRUCTION_BYTES;
+                    int back = exact.contains(String.valueOf(frame.group("frame")))
+                                    || frame.group().endsWith(" (P)")
+                            ? 0
+                            : INSTRUCTION_BYTES;
                     addresses.put(frame.start(), candidates.get(0).address + hex(frame, "offset") - back);
                 }
             }

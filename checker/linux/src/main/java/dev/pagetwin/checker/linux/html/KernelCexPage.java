@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.html;
 
 import dev.pagetwin.checker.html.Templates;
+import dev.pagetwin.checker.kernel.oracle.BreachReport;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
@@ -45,6 +46,11 @@ public final class KernelCexPage {
         model.put("setup", program.setup().toString());
         model.put("processes", Arg.MM.words().subList(0, processes));
         model.put("steps", steps(program, failure.call(), processes));
+        List<Map<String, Object>> events = BreachReport.events(failure.detail()).stream()
+                .map(KernelCexPage::row)
+                .toList();
+        model.put("hasEvents", !events.isEmpty());
+        model.put("events", events);
         model.put("hasStack", !failure.detail().isEmpty());
         model.put("stack", failure.detail().replace('\t', ' ').lines().toList());
         List<Map<String, String>> legend = new ArrayList<>();
@@ -52,6 +58,15 @@ public final class KernelCexPage {
         model.put("legend", legend);
         model.put("replay", cex.replay());
         return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+    }
+
+    /** A translation that the page table does not have is marked. */
+    private static Map<String, Object> row(BreachReport.Event event) {
+        String current = event.table().split("; ")[0];
+        List<Map<String, Object>> held = Stream.of(event.tlb().split("; and "))
+                .map(one -> Map.<String, Object>of("text", one, "stale", !one.equals(current)))
+                .toList();
+        return Map.of("what", event.what(), "table", current, "held", held);
     }
 
     private static String expected(Violation.Mismatch value) {

@@ -150,6 +150,7 @@ final class KernelRun {
             }
             kernel = Probe.features(runner);
             if (summary.testable(kernel)) {
+                summary.unmonitored(target.vm());
                 Campaign campaign = new Campaign(
                         target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base(), true);
                 run = new KernelRun(target, context, runner, base, campaign, summary);

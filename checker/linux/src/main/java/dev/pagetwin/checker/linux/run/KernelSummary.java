@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.oracle.StateChecks;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -11,6 +12,8 @@ import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.triage.Signature;
+import dev.pagetwin.checker.kernel.vm.Layout;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.Gap;
@@ -22,6 +25,7 @@ import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
@@ -33,6 +37,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,6 +65,9 @@ final class KernelSummary {
     private final List<String> unwrapped = new ArrayList<>();
 
     private final Map<String, Long> counters = new LinkedHashMap<>();
+
+    /** Of the breadth-first and the random search together. */
+    private final Statistics searches = new Statistics();
 
     /** What follows the rows: behaviour and cost changes. */
     private final List<String> briefParagraphs = new ArrayList<>();
@@ -89,6 +97,7 @@ final class KernelSummary {
      * @param passed what a pass says about the run; if empty, how many calls were made
      */
     RunResult concluded(List<TestResult> results, RunContext context, String passed) {
+        describeMonitors();
         RunResult result = context.baseline().apply(new RunResult(results, lines()));
         if (context.stop().requested()) {
             result = result.interrupted();
@@ -111,6 +120,34 @@ final class KernelSummary {
                 page(result, CoverageReport.EMPTY));
     }
 
+    private void describeMonitors() {
+        Map<String, Long> checks = searches.group(Statistics.MONITOR);
+        if (checks.isEmpty()) {
+            return;
+        }
+        Map<String, Long> invariants = searches.group(Statistics.INVARIANT);
+        brief.add(
+                "tested",
+                checks.size() + " TLB and tag rules"
+                        + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
+        for (MmuRule rule : MmuRule.values()) {
+            counts("monitors", "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
+        }
+        searches.group(Statistics.EXEMPTION).forEach((name, count) -> counts("exempted", "%,d times %s", count, name));
+        if (searches.get(Statistics.STATES) > 0) {
+            counts(
+                    "states",
+                    "%,d read; left out: %,d not at rest, and those with hugetlb or two CPUs",
+                    searches.get(Statistics.STATES),
+                    searches.get(Statistics.BUSY_STATES));
+            new TreeSet<>(StateChecks.CHECKED.keySet())
+                    .forEach(name -> counts("states", "%,d times %s", invariants.getOrDefault(name, 0L), name));
+        }
+        for (String prefix : List.of(Statistics.MONITOR, Statistics.EXEMPTION, Statistics.INVARIANT)) {
+            searches.group(prefix).forEach((name, count) -> counters.put(prefix + name, count));
+        }
+    }
+
     /** Renders the HTML report, given its title. */
     UnaryOperator<String> page(RunResult result, CoverageReport coverage) {
         List<String> failures = result.tests().stream()
@@ -123,6 +160,7 @@ final class KernelSummary {
 
     void explored(Exploration search, String claim, JsonObject json) {
         explored = new Explored(search, claim, json);
+        searches.add(search.statistics());
     }
 
     /** Lines below the rows. Unless {@code shown}, they are only for --verbose and the reports. */
@@ -208,6 +246,29 @@ final class KernelSummary {
         }
     }
 
+    /** Says which monitors and invariants this guest does not allow. */
+    void unmonitored(VmConfig vm) {
+        if (!vm.monitored()) {
+            line(SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
+        } else if (vm.layout().equals(Layout.NONE)) {
+            detail("SKIP", "the invariants of pages and swap slots: they need --linux");
+        } else {
+            Stream.of(Layout.Part.values())
+                    .filter(part -> !vm.layout().missing(part).isEmpty())
+                    .limit(1)
+                    .forEach(first -> line(
+                            SKIPPED,
+                            "the invariants of "
+                                    + Stream.of(Layout.Part.values())
+                                            .skip(first.ordinal())
+                                            .map(part -> part.name()
+                                                    .toLowerCase(Locale.ROOT)
+                                                    .replace('_', ' '))
+                                            .collect(Collectors.joining(" and "))
+                                    + ": found no " + vm.layout().missing(first).get(0) + " in this kernel"));
+        }
+    }
+
     /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
     boolean testable(Capabilities kernel) {
         line("kernel", "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
@@ -272,6 +333,7 @@ final class KernelSummary {
 
     void searched(Campaign campaign, Search.Result search) {
         Statistics done = search.statistics();
+        searches.add(done);
         long abandoned = done.group("abandoned ").values().stream()
                 .mapToLong(Long::longValue)
                 .sum();

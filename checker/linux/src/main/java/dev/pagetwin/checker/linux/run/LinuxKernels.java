@@ -57,6 +57,7 @@ final class LinuxKernels {
         return target.setup()
                 .vm(image, megabytes(config(build), build.image().toFile().length()))
                 .withParameters(slabs + target.request().append())
+                .withLayout(build.layout())
                 .withSettings(target.request().settings());
     }
 

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/* How the parts of the plugin read the guest, and write to the host. */
+
+#pragma GCC visibility push(hidden)
+
+enum {
+	X0,
+	FP = 29,
+	LR,
+	ZERO_REGISTER,
+	PC = ZERO_REGISTER,
+	SP,
+	PSTATE,
+	SPSR,
+	TTBR0,
+	TTBR1,
+	TCR,
+	TPIDR,
+	MMFR2,
+	REGISTERS
+};
+enum {
+	PTE_VALID = 1,
+	PTE_TABLE = 2,
+	PTE_READ_ONLY = 1 << 7
+};
+
+#define ADDRESS_MASK ((1UL << 48) - 1)
+
+struct tables {
+	u64 root;
+	int address_bits;
+	int page_bits;
+};
+
+void emit(int type, int index, const void *payload, int size);
+
+/* Of the CPU whose callback is running. */
+u64 read_register(int which);
+
+/* NULL unless the address is in RAM. */
+void *physical(u64 address);
+
+struct tables tables_of(int ttbr);
+
+/* The log2 of the size that an entry of the root covers. */
+int root_shift(const struct tables *tables);
+
+/* The last descriptor on the way to an address, or 0. *shift is the log2 of the size that it
+ * covers. */
+u64 walk(const struct tables *tables, u64 address, int *shift);
+
+/* The physical address, or 0 if there is none or its descriptor has one of these bits. */
+u64 translate(const struct tables *tables, u64 address, u64 forbidden_bits);
+
+/* Appends the kernel's return addresses, by its frame pointers. Returns the new depth. */
+int unwind(const struct tables *kernel, u64 *stack, int depth, int max_depth);
+
+#pragma GCC visibility pop

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reads a part of Linux's state after each step. GuestState.java describes it. */
+
+#pragma GCC visibility push(hidden)
+
+/* Takes the plugin's argument. Without it, or without a layout in it, nothing is read. */
+void state_prepare(const char *argument);
+
+/* Notes the frames and swap slots at the ends of a call's range. */
+void state_before_call(int call, const struct tables *caller, const struct range *range);
+
+/* Sends the state, if a call has begun since the last time. */
+void state_after_step(void);
+
+/* For a step that does not end. */
+void state_forget(void);
+
+#pragma GCC visibility pop

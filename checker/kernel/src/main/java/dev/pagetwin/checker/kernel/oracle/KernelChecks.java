@@ -1,0 +1,62 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import dev.pagetwin.spec.monitor.MmuRule;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** How each invariant and monitor of the specification is checked on a real kernel, or why it is not. */
+public final class KernelChecks {
+    /**
+     * @param targets the options that check it; empty if none does
+     * @param how or why not
+     */
+    public record Check(List<String> targets, String how) {}
+
+    private static final List<String> ANY = List.of("--kernel", "--linux");
+    private static final Map<String, Check> CHECKS = new HashMap<>();
+
+    static {
+        Stream.of(MmuRule.values()).forEach(rule -> put(ANY, "on each store, TLBI and barrier", rule.title()));
+        StateChecks.CHECKED.keySet().forEach(name -> put(List.of("--linux"), "on the state after each call", name));
+        put(
+                ANY,
+                "on the caller's page tables after each call",
+                "ContpteBlockIsWhole ContpteBlockIsAligned ContpteBlockIsUniform");
+        put(
+                ANY,
+                "only by what processes read",
+                "ProgramReadsItsData ProgramReadsItsTags NoStaleTags NoLostData NoLostTags EmptyEntryReadsZero"
+                        + " ZeroPageReadsZero OnlyLazyFreeIsDiscardable PinnedPageStays SharedPteMapsFilePage");
+        put(
+                List.of(),
+                "no kernel has dynamic tag storage",
+                "AccessibleTagsHaveStorage PteWithoutStorageIsProtNone TagBlockHoldsTagsOrData StorageIsNotTagged"
+                        + " TagStorageCoversFolio TagBlockCountMatchesUsers TagReservationsAreSerialised"
+                        + " CachesAreCleanAtChangeOfUse TagsAreWrittenInStorage");
+        put(
+                List.of(),
+                "it is about the middle of a call, and the state is read only at rest",
+                "MigrationEntryPageIsLocked DestinationHasOneSource TagLockHasOneHolder ClearingPrecedesFlag FlagAfterTags");
+        put(List.of(), "VMAs and the sizes of folios are not read", "PmdMapsOneFolio WipeOnForkVmaIsPrivate");
+        put(List.of(), "the page cache and the swap cache are not read", "ShmemSlotHasOneUser SlotHasOnePage");
+        put(List.of(), "swapoff frees the counts with the device", "DisabledSwapDeviceIsEmpty");
+        put(List.of(), "only the kernel can tell, with CONFIG_DEBUG_ATOMIC_SLEEP", "NoSleepUnderSpinlock");
+    }
+
+    private KernelChecks() {}
+
+    private static void put(List<String> targets, String how, String names) {
+        Stream.of(names.split(" ")).forEach(name -> CHECKS.put(name, new Check(targets, how)));
+    }
+
+    /** Throws {@link IllegalArgumentException} for a name that this class lacks. */
+    public static Check of(String name) {
+        Check check = CHECKS.get(name);
+        if (check == null) {
+            throw new IllegalArgumentException(name + " is not known to be checked on kernels or not");
+        }
+        return check;
+    }
+}
