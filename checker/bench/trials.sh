@@ -28,7 +28,7 @@ def refuse(message):
 # An edit is a path and a function from the old text to the new one. A patch is a list of edits.
 def edit(path, function, pattern, replacement):
     def apply(text):
-        body = re.search(rf'(?ms)^(\w[^\n]*\b{function}[(,][^;{{]*\{{.*?^}}|SYM_FUNC_START\({function}\).*?SYM_FUNC_END)', text)
+        body = re.search(rf'(?ms)^((?:\w[^\n]*)?\b{function}[(,][^;{{]*\{{.*?^}}|SYM_FUNC_START\({function}\).*?SYM_FUNC_END)', text)
         changed, count = re.subn(pattern, replacement, body[0] if body else '', count=1)
         if not count:
             refuse(f'{path}: found no {pattern} in {function}, expected the code of Linux 6.12')
@@ -230,6 +230,36 @@ CASES = {
 }
 
 
+def convert(replacement):
+    """In place of the flush that folding and unfolding need."""
+    return edit('arch/arm64/mm/contpte.c', 'contpte_convert', r'__flush_tlb_range\((.*), addr, (.*), 3\);', replacement)
+
+
+def breach(rule, function, why, patch):
+    """No program can see these under QEMU. The report must have the rule, the place of the store, and what was wrong."""
+    return Case(1, rf'FAIL: {rule} in \w+.* {function}\S* (\(P\) )?\S+\.c:\d+.*{why}', 'diff', [patch])
+
+
+GENERIC = 'mm/pgtable-generic.c'
+TOO_EARLY = '(BreakBeforeMake|NoStaleTranslation)'
+CASES |= {
+    'contpte-no-flush': breach(TOO_EARLY, 'contpte_convert', 'no TLBI follows', convert('(void)vma;')),
+    'contpte-first-page': breach(TOO_EARLY, 'contpte_convert', 'does not cover it', convert(r'__flush_tlb_range(\1, start_addr + PAGE_SIZE, \2, 3);')),
+    'contpte-level': breach(TOO_EARLY, 'contpte_convert', 'another level', convert(r'__flush_tlb_range(\1, addr, \2, 2);')),
+    'contpte-no-dsb': breach(TOO_EARLY, 'contpte_convert', 'no DSB after', convert(r'__flush_tlb_range_nosync(\1, addr, \2, 3);')),
+    'contpte-plain-store': breach('NoLostDirtyBit', 'contpte_convert', '', edit(
+        'arch/arm64/mm/contpte.c', 'contpte_convert', r'__ptep_get_and_clear\(.*\);',
+        '__ptep_get(ptep);\n\n\t\tpage_table_check_pte_clear(mm, ptent);\n\t\t__pte_clear(mm, addr, ptep);')),
+    'pmd-no-flush': breach(TOO_EARLY, 'pmdp_invalidate', 'no TLBI follows', drop(GENERIC, 'pmdp_invalidate', 'flush_pmd_tlb_range')),
+    'collapse-last-level': breach(TOO_EARLY, 'pmdp_collapse_flush', 'spares the walk caches', edit(
+        GENERIC, 'pmdp_collapse_flush', r'flush_tlb_range\((.*)\);', r'__flush_tlb_range(\1, PAGE_SIZE, true, TLBI_TTL_UNKNOWN);')),
+    'ksmd-no-flush': breach(TOO_EARLY, 'write_protect_page', 'the thread sleeps', edit(
+        'mm/ksm.c', 'write_protect_page', r'ptep_clear_flush\(vma,', 'ptep_get_and_clear(mm,')),
+    'local-flush': breach(TOO_EARLY, 'ptep_clear_flush', 'spares the other CPU', edit(
+        GENERIC, 'ptep_clear_flush', r'flush_tlb_page\(.*\)', 'local_flush_tlb_all()')),
+}
+
+
 def explore(code, says, patch, *options):
     return Case(code, says, 'diff', [patch], 'explore', list(options))
 
@@ -257,6 +287,75 @@ CASES |= {
         'mm/migrate.c', 'do_pages_stat_array', r'untagged_addr_remote\(mm, (\S+)\)', r'\1'), '--depth', '1', *only('cont')),
     'explore-offset': explore(0, 'result of mmap is 0, was EOVERFLOW', edit(
         'mm/mmap.c', 'file_mmap_ok', r'>> PAGE_SHIFT', r'\g<0> && jiffies == 1'), '--depth', '1', *only('shmem')),
+}
+
+
+def tagged(path, function, pattern, statement):
+    """Adds a statement after a line. It spares the executor's own pages, which have no tags."""
+    return edit(path, function, pattern + r'.*\n', rf'\g<0>\tif (vma->vm_flags & VM_MTE) {{\n\t\t{statement}\n\t}}\n')
+
+
+def new_page(statement):
+    return tagged(MEMORY, 'do_anonymous_page', r'\tset_ptes\(', statement)
+
+
+def in_fork(function, pattern, replacement):
+    return edit(MEMORY, function, pattern, replacement.replace('TAGGED', '(src_vma->vm_flags & VM_MTE)'))
+
+
+# One seeded bug for each invariant and further rule. explore stops at the call that breaks it, before a process can notice.
+MEMORY = 'mm/memory.c'
+CASES |= {name: explore(1, f'FAIL: {name}', patch, *only(root)) for name, root, patch in [
+    ('ExposedTagsAreValid', 'anon', new_page('clear_bit(PG_mte_tagged, &folio->flags);\n\t\tclear_bit(PG_mte_lock, &folio->flags);')),
+    ('NoLeakedTagStorage', 'cont', drop('mm/swapfile.c', 'swap_range_free', 'arch_swap_invalidate_page')),
+    ('FreePageHasNoState', 'anon', edit('mm/page_alloc.c', 'free_pages_prepare', r'(?m)^(\tpage->flags &= )(~\w+);', r'\1\2 | BIT(PG_mte_tagged);')),
+    ('MappedPageIsAllocated', 'anon-untagged', edit(MEMORY, 'do_anonymous_page', r'\tset_ptes\(.*\n',
+                                                    r'\g<0>\tif (addr == SZ_4G) {\n\t\tlru_add_drain();\n\t\tfolio_ref_dec(folio);\n\t}\n')),
+    ('WritablePageHasOneOwner', 'anon', in_fork('__copy_present_ptes', r'wrprotect_ptes\(', r'if (!TAGGED)\n\t\t\t\g<0>')),
+    ('WritableMeansExclusive', 'anon', new_page('ClearPageAnonExclusive(&folio->page);')),
+    ('ExclusivePageHasOneOwner', 'anon-swapped', in_fork('copy_nonpresent_pte', r'pte_swp_exclusive\(orig_pte\)', r'\g<0> && !TAGGED')),
+    ('PinnedPageIsExclusive', 'anon', in_fork('copy_present_ptes', r'\tfolio_get\(folio\);\n',
+                                              r'\g<0>\tif (TAGGED && folio_test_anon(folio))\n\t\tClearPageAnonExclusive(page);\n')),
+    ('SwapEntrySlotIsInUse', 'anon', edit('mm/rmap.c', 'try_to_unmap_one', r'swap_duplicate\(entry\) < 0', 'false')),
+    ('CachedSlotIsInUse', 'anon', new_page('folio->swap = swp_entry(0, 77);\n\t\tfolio_set_swapcache(folio);')),
+    ('SlotInUseIsReferenced', 'anon-swapped', drop(MEMORY, 'zap_pte_range', 'free_swap_and_cache_nr')),
+    ('SwapCountMatchesEntries', 'anon-swapped', in_fork('copy_nonpresent_pte', r'swap_duplicate\(entry\) < 0', r'\g<0> || swap_duplicate(entry) < 0')),
+    ('MapcountMatchesMappings', 'anon', new_page('atomic_inc(&folio->_mapcount);')),
+    ('RefcountMatchesReferences', 'anon-swapcache', in_fork('copy_present_ptes', r'\tfolio_get\(folio\);', r'\tif (!TAGGED)\n\t\g<0>')),
+    ('ContpteBlockIsOneFolio', 'cont-untagged', edit('arch/arm64/mm/contpte.c', '__contpte_try_fold', r'if \((folio_start > .*)\)', r'if ((\1) && !jiffies)')),
+    ('NoReuseBeforeFlush', 'anon', edit('mm/mmu_gather.c', '__tlb_remove_folio_pages_size', r'\tbatch = tlb->active;',
+                                        r'\tif (nr_pages == 1 && !delay_rmap) {\n\t\tfree_page_and_swap_cache(page);\n'
+                                        r'\t\t__free_page(alloc_page(GFP_ATOMIC | __GFP_MOVABLE | __GFP_ZERO));\n\t\treturn false;\n\t}\n\g<0>')),
+    ('TagsBeforeMapping', 'anon', new_page('mte_clear_page_tags(folio_address(folio));')),
+]}
+
+
+def model(function, pattern, replacement, code=1, says='FAIL: '):
+    return Case(code, says, 'diff', [edit('arch/arm64/mm/contpte.c', function, pattern, replacement)])
+
+
+# The model's seeded contpte bugs, where contpte.c has a place for them. Three are missed, and not here: two lose an access flag, and
+# zap-takes-first-only.
+PARTIAL = r'\tcontpte_try_unfold_partial.*\n'
+AGEING = r'\t__clear_young_dirty_ptes\(.*'
+CHANGED = 0, r'PASS: .* \d+ behaviour change'
+CASES |= {
+    'clear-full-keeps-cont': model('contpte_clear_full_ptes', PARTIAL, ''),
+    'cold-clears-dirty': model('contpte_clear_young_dirty_ptes', r'flags\);', 'flags | CYDP_CLEAR_DIRTY);'),
+    'cold-not-atomic': model('contpte_clear_young_dirty_ptes', AGEING, r'\tif (flags != CYDP_CLEAR_YOUNG)\n\t\g<0>\n\telse\n'
+                             r'\t\tfor (; start < end; start += PAGE_SIZE, ptep++)\n\t\t\t__set_pte(ptep, pte_mkold(__ptep_get(ptep)));'),
+    'convert-forgets-dirty': model('contpte_convert', r'pte_dirty\(ptent\)', 'false'),
+    'convert-zeroes-tags': model('contpte_convert', r'\t\tif \(pte_dirty', r'\t\tif (pte_tagged(ptent))\n\t\t\tmte_clear_page_tags(page_address(pte_page(ptent)));\n\g<0>'),
+    'fold-ignores-attribute': model('__contpte_try_fold', r'!pte_same\(subpte, expected_pte\)', '(pte_val(subpte) ^ pte_val(expected_pte)) & ~PTE_ATTRINDX_MASK'),
+    'fold-ignores-pfn-alignment': model('contpte_set_ptes', r' \| \(pfn << PAGE_SHIFT\)', ''),
+    'fold-ignores-siblings': model('__contpte_try_fold', r'!pte_same\(subpte, expected_pte\)', 'pte_pfn(subpte) != pte_pfn(expected_pte)'),
+    'madv-free-stops-at-first-block': model('contpte_clear_young_dirty_ptes', AGEING, r'\tend = min(end, start + CONT_PTE_SIZE);\n\g<0>', *CHANGED),
+    'partial-by-length': model('contpte_try_unfold_partial', r'\tif \(ptep != ', r'\tif (nr > CONT_PTES)\n\t\treturn;\n\g<0>'),
+    'partial-unfolds-first-only': model('contpte_try_unfold_partial', r'if \(ptep \+ nr != ', r'if (!jiffies && ptep + nr != '),
+    'reference-clears-one': model('contpte_ptep_test_and_clear_young', 'i < CONT_PTES', 'i < 1', *CHANGED),
+    'reference-unfolds-one': model('contpte_ptep_test_and_clear_young', r'\treturn young', r'\t__set_pte(ptep - 1, pte_mknoncont(__ptep_get(ptep - 1)));\n\g<0>'),
+    'set-forgets-unfold': model('__contpte_try_unfold', r'!mm_is_user\(mm\)', r'\g<0> || jiffies'),
+    'wrprotect-keeps-cont': model('contpte_wrprotect_ptes', PARTIAL, ''),
 }
 
 

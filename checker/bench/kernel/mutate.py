@@ -21,10 +21,10 @@ DROPPED, NEGATED = 'statement dropped', 'condition negated'
 Site = collections.namedtuple('Site', 'file line function kind start end')
 
 
-def lines_run(lcov):
+def lines_run(lcov, files=FILES):
     lines = collections.defaultdict(set)
     for file, record in re.findall(r'(?ms)^SF:(\S+)(.*?)^end_of_record', lcov.read_text()):
-        if re.fullmatch(FILES, file):
+        if re.fullmatch(files, file):
             lines[file].update(map(int, re.findall(r'(?m)^DA:(\d+),[1-9]', record)))
     return lines
 

@@ -63,13 +63,14 @@ final class CoverageCommand extends KernelBenchmark {
                                 : ": " + keep(features, "unexplained-" + System.nanoTime(), bug.finding()))));
         Path report = lcov;
         if (report != null) {
-            Output.write(report, lcov(table, files, result.coverage()));
+            Output.write(report, lcov(table, result.coverage()));
         }
         return result;
     }
 
-    private static String lcov(LineTable table, List<String> files, BitSet coverage) {
-        return files.stream()
+    private static String lcov(LineTable table, BitSet coverage) {
+        return table.paths().stream()
+                .filter(path -> path.matches("(mm|arch/arm64)/.*"))
                 .map(file -> CoverageReport.lcov(file, table.lines(file).stream(), table.ran(file, coverage)::get))
                 .collect(Collectors.joining());
     }
