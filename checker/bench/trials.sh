@@ -208,7 +208,7 @@ CASES = {
     'knob-refused': Case(2, 'EINVAL', 'diff', [knob(WIPE)], options=['--set', '/sys/kernel/mm/trial=maybe']),
     'unused-function': Case(3, r'other architecture: arch/x86.*function mte_unused\(\) never ran', 'diff', [
         new_file('mteused', UNUSED) + include('"mteused.h"') + after_saving('mte_used(TAGS);')
-        + first('arch/x86/mm/pgtable.c', 'pte_alloc_one', 'cpu_relax();')]),
+        + first('arch/x86/mm/pgtable.c', 'pte_alloc_one', 'cpu_relax();')], options=['--verbose']),
     'one-of-four': Case(3, r'last condition that ran: \S+ if \(jiffies == 1\).*only 1 of 4 changed lines ran', 'diff', [
         after_saving(f'if (jiffies == 1) {{\n\t\t{WIPE}\n\t\tcpu_relax();\n\t\tcond_resched();\n\t}}')]),
     'placeholder': Case(1, r'1 of 1 changed line ran.*ran in this program: mm/swapfile\.c:\d+ in unuse_pte', 'diff', [
