@@ -323,10 +323,29 @@ CASES |= {name: explore(1, f'FAIL: {name}', patch, *only(root)) for name, root, 
     ('MapcountMatchesMappings', 'anon', new_page('atomic_inc(&folio->_mapcount);')),
     ('RefcountMatchesReferences', 'anon-swapcache', in_fork('copy_present_ptes', r'\tfolio_get\(folio\);', r'\tif (!TAGGED)\n\t\g<0>')),
     ('ContpteBlockIsOneFolio', 'cont-untagged', edit('arch/arm64/mm/contpte.c', '__contpte_try_fold', r'if \((folio_start > .*)\)', r'if ((\1) && !jiffies)')),
+    ('PmdMapsOneFolio', 'thp', edit('mm/huge_memory.c', '__do_huge_pmd_anonymous_page', r'\t\tset_pmd_at\(.*\n',
+                                    r'\g<0>\t\tclear_compound_head(page + HPAGE_PMD_NR - 1);\n')),
+    ('ShmemSlotHasOneUser', 'anon', edit('mm/rmap.c', 'try_to_unmap_one', r'swap_duplicate\(entry\) < 0', '(swap_shmem_alloc(entry, 1), false)')
+     + edit('mm/rmap.c', 'try_to_unmap_one', r'pte_swp_mkexclusive', '')),
+    ('SlotHasOnePage', 'anon-swapcache', edit(MEMORY, 'wp_page_copy', r'\t\tfolio_add_lru_vma\(.*\n',
+                                              r'\g<0>\t\tif (old_folio && folio_test_swapcache(old_folio)) {\n\t\t\tnew_folio->swap = old_folio->swap;\n'
+                                              r'\t\t\tfolio_set_swapcache(new_folio);\n\t\t}\n')),
     ('NoReuseBeforeFlush', 'anon', edit('mm/mmu_gather.c', '__tlb_remove_folio_pages_size', r'\tbatch = tlb->active;',
                                         r'\tif (nr_pages == 1 && !delay_rmap) {\n\t\tfree_page_and_swap_cache(page);\n'
                                         r'\t\t__free_page(alloc_page(GFP_ATOMIC | __GFP_MOVABLE | __GFP_ZERO));\n\t\treturn false;\n\t}\n\g<0>')),
     ('TagsBeforeMapping', 'anon', new_page('mte_clear_page_tags(folio_address(folio));')),
+]}
+
+# A wrong read names the invariant for where its page was.
+CASES |= {name: explore(1, rf'FAIL: .*\({name}\)', patch, *only(root)) for name, root, patch in [
+    ('ProgramReadsItsData', 'anon', CASES['migrate'].patches[0]),
+    ('ProgramReadsItsTags', 'anon', edit('arch/arm64/mm/copypage.c', 'copy_highpage', r'(mte_copy_page_tags\(kto), kfrom', r'\1, kto')),
+    ('SharedPteMapsFilePage', 'shmem', edit('mm/migrate.c', '__migrate_folio', r'folio_mc_copy\(.*\)', r'folio_test_anon(src) ? \g<0> : 0')),
+    ('ZeroPageReadsZero', 'anon-untagged', edit('mm/migrate.c', 'remove_migration_pte', r'rmap_walk_arg->map_unused_to_zeropage', 'pvmw.address == SZ_4G && folio_test_anon(folio)')
+     + edit('mm/migrate.c', 'try_to_map_unused_to_zeropage', r'!pages_identical\(.*\)\)', 'false)')),
+    ('NoLostData', 'anon', CASES['pageout'].patches[0]),
+    ('NoLostTags', 'anon', CASES['assembly'].patches[0]),
+    ('EmptyEntryReadsZero', 'anon', edit(MEMORY, 'do_anonymous_page', r'my_zero_pfn\(.*\)(?=,)', r'addr == SZ_4G ? PHYS_PFN(__pa_symbol(handle_mm_fault)) : \g<0>')),
 ]}
 
 

@@ -25,6 +25,7 @@ enum {
 	PTE_READ_ONLY = 1 << 7
 };
 
+#define PTE_DBM (1UL << 51)
 #define ADDRESS_MASK ((1UL << 48) - 1)
 
 struct tables {
@@ -32,6 +33,11 @@ struct tables {
 	int address_bits;
 	int page_bits;
 };
+
+static inline int is_tlbi(u32 instruction)
+{
+	return (instruction & 0xffffe000) == 0xd5088000;
+}
 
 void emit(int type, int index, const void *payload, int size);
 

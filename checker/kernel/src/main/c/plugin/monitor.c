@@ -319,6 +319,11 @@ static int is_empty(const struct table *table)
 	return 1;
 }
 
+static int is_clean(u64 descriptor)
+{
+	return descriptor & PTE_VALID && descriptor & PTE_DBM && descriptor & PTE_READ_ONLY;
+}
+
 /* An entry has got this value. */
 static void change(u64 address, u64 now, int atomic)
 {
@@ -327,7 +332,8 @@ static void change(u64 address, u64 now, int atomic)
 	u64 was = table ? copy_of(table)[index] : now;
 	struct table *child;
 
-	if (was == now)
+	/* Hardware may have made a clean entry dirty since it was copied. */
+	if (!table || (was == now && (atomic || !is_clean(now))))
 		return;
 	copy_of(table)[index] = now;
 	if ((was | now) & PTE_VALID)
@@ -555,7 +561,7 @@ static void on_eret(unsigned int cpu, void *unused)
 
 static cpu_callback *callback_for(u32 word)
 {
-	if ((word & 0xffffe000) == 0xd5088000)
+	if (is_tlbi(word))
 		return on_tlbi;
 	/* With the bit for stores. */
 	if ((word & 0xfffff2ff) == 0xd503329f)

@@ -256,6 +256,32 @@ static void emit_page_tables(const struct tables *tables, const struct message *
 	emit(MESSAGE_PAGE_TABLES, message->index, entries, count * sizeof(*entries));
 }
 
+/* Those below a table whose entries cover 2^shift bytes each. */
+static int count_tables(const struct tables *tables, u64 table, int shift, int index_bits)
+{
+	u64 *entries = shift > tables->page_bits ? physical(table) : NULL;
+	int count = 0, bits = tables->page_bits - 3;
+
+	for (int i = 0; entries && i < 1 << index_bits; i++) {
+		u64 next = entries[i] & ADDRESS_MASK & -(1UL << tables->page_bits);
+
+		if (entries[i] & PTE_VALID && entries[i] & PTE_TABLE)
+			count += 1 + count_tables(tables, next, shift - bits, bits);
+	}
+	return count;
+}
+
+static void emit_kernel_page_tables(void)
+{
+	const struct tables *kernel = kernel_tables();
+	int shift = root_shift(kernel);
+	char text[16];
+
+	emit(MESSAGE_TEXT, 0, text,
+	     sprintf(text, "%d",
+	             count_tables(kernel, kernel->root, shift, kernel->address_bits - shift)));
+}
+
 /* Sends the blocks that have first run since the last such message. */
 static void emit_coverage(int call)
 {
@@ -327,6 +353,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 	switch (message->type) {
 	case MESSAGE_READY:
 		message->request = request;
+		if (request.type == REQUEST_READ && !strcmp(request.path, KERNEL_PAGE_TABLES))
+			emit_kernel_page_tables();
 		break;
 	case MESSAGE_FETCH_SETTING:
 		message->setting = settings[message->index % (MAX_SETTINGS + 1)];
@@ -471,11 +499,6 @@ static void on_point(unsigned int cpu, void *data)
 		visits[point.context % CONTEXTS]++;
 		emit(MESSAGE_POINT, profiled_call, &point, sizeof(point));
 	}
-}
-
-static int is_tlbi(u32 instruction)
-{
-	return (instruction & 0xfff8e000) == 0xd5088000;
 }
 
 /* A read of ICC_IAR1_EL1, with which each handler starts. */

@@ -233,6 +233,10 @@ static int read_frame(struct frame *frame, struct folio *folio)
 		frame->flags = 1 << FRAME_FREE;
 	if (!references)
 		return 1;
+	if (!mapping && !large && !cached) {
+		frame->flags = 1 << FRAME_OWNERLESS;
+		return 1;
+	}
 	if (!mapping || !(has(head, L(PG_LRU)) || has(head, L(PG_SWAPBACKED))))
 		return 0;
 	frame->flags |= anonymous << FRAME_ANONYMOUS;
@@ -328,10 +332,9 @@ static void add_mapping(struct mapping mapping)
 		mappings[mapping_count - 1] = mapping;
 }
 
-static int folios_in_block(u64 pfn)
+/* 2 stands for any number but 1. */
+static int folios_in_block(u64 pfn, u64 pages)
 {
-	u64 pages = user.page_bits == 12 ? 16 : user.page_bits == 14 ? 128 : 32;
-
 	return 1 + (head_of(page_of(pfn & -pages)) != head_of(page_of(pfn | (pages - 1))));
 }
 
@@ -339,6 +342,7 @@ static void visit_present(int process, u64 address, u64 entry, int shift)
 {
 	u64 first = pfn_of(entry, shift), pages = 1UL << (shift - user.page_bits);
 	int contpte = pages == 1 && entry & PTE_VALID && entry & CONTIGUOUS;
+	u64 block = contpte ? CONT_PTES(user.page_bits) : pages;
 
 	for (u64 i = 0; i < frame_count && !(entry & L(SPECIAL)); i++) {
 		u64 pfn = frames[i].pfn;
@@ -347,7 +351,7 @@ static void visit_present(int process, u64 address, u64 entry, int shift)
 			folios[i].mapped_whole |= pages > 1;
 			add_mapping((struct mapping){
 				process, address + ((pfn - first) << user.page_bits), entry, pfn,
-				.block_folios = contpte ? folios_in_block(pfn) : 0 });
+				.block_folios = block > 1 ? folios_in_block(pfn, block) : 0 });
 		} else if (first - folios[i].first < folios[i].pages) {
 			folios[i].others++;
 		}
@@ -400,7 +404,7 @@ static int read_state(const u64 *roots, int processes)
 	for (u64 i = 0; i < frame_count; i++) {
 		struct frame *frame = &frames[i];
 
-		frame->references -= frame->flags >> FRAME_FREE & 1 ? 0 : folios[i].others;
+		frame->references -= frame->references ? folios[i].others : 0;
 		/* A PMD mapping keeps that flag in the folio's first page. */
 		if (folios[i].mapped_whole && frame->flags >> FRAME_ANONYMOUS & 1)
 			frame->flags = (frame->flags & ~(1 << FRAME_EXCLUSIVE)) |

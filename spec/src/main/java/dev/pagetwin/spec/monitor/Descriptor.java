@@ -8,6 +8,7 @@ package dev.pagetwin.spec.monitor;
  * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
  * @param dirty whether a write needs no update of the entry
  * @param young the access flag
+ * @param attributes the other bits of its memory type, shareability and scope
  */
 public record Descriptor(
         long frame,
@@ -18,7 +19,13 @@ public record Descriptor(
         boolean executable,
         boolean writable,
         boolean dirty,
-        boolean young) {
+        boolean young,
+        int attributes) {
+
+    /** An entry that points to the table in this frame. */
+    public static Descriptor ofTable(long frame) {
+        return new Descriptor(frame, true, false, false, false, false, false, false, false, 0);
+    }
 
     /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
     boolean mapsLike(Descriptor other) {
@@ -33,11 +40,19 @@ public record Descriptor(
                 && (other.dirty || !dirty);
     }
 
+    boolean permitsLike(Descriptor other) {
+        return tagged == other.tagged
+                && user == other.user
+                && executable == other.executable
+                && writable == other.writable
+                && attributes == other.attributes;
+    }
+
     boolean exposesTags() {
         return tagged && user;
     }
 
     Descriptor old() {
-        return new Descriptor(frame, table, contiguous, tagged, user, executable, writable, dirty, false);
+        return new Descriptor(frame, table, contiguous, tagged, user, executable, writable, dirty, false, attributes);
     }
 }

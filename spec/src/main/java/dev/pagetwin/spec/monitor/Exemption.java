@@ -15,7 +15,7 @@ public enum Exemption {
      */
     LAZY_FREE,
     /**
-     * An address space that never runs again frees its frames without a flush, since its ASID is not reused before all
+     * An address space that is being torn down frees its frames without a flush, since its ASID is not reused before all
      * TLBs are flushed. Source: arm64's {@code tlb_flush} with {@code fullmm}.
      */
     DEAD_ASID

@@ -36,7 +36,7 @@ public sealed interface MmuEvent {
      * A {@code TLBI}.
      *
      * @param asid or {@link #ANY}
-     * @param end exclusive
+     * @param end exclusive; {@link Long#MAX_VALUE} if it names no address
      * @param hint the pages of the leaf entries that it is for, or {@link #ANY}
      * @param lastLevel whether it spares the walk caches
      * @param local whether it spares other CPUs
@@ -44,6 +44,15 @@ public sealed interface MmuEvent {
     record Invalidated(int asid, long first, long end, long hint, boolean lastLevel, boolean local, int cpu)
             implements MmuEvent {
         public static final int ANY = -1;
+
+        /** Whether it is for some addresses of one address space, among them this entry's. */
+        boolean names(Entry entry) {
+            return asid == entry.asid() && end != Long.MAX_VALUE && covers(entry);
+        }
+
+        boolean covers(Entry entry) {
+            return first < entry.page() + entry.pages() && entry.page() < end;
+        }
     }
 
     /**

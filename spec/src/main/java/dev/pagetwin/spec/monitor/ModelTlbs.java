@@ -54,7 +54,7 @@ final class ModelTlbs {
         return new Stored(entry, descriptor(written.was()), descriptor(written.now()), true, 1, 0);
     }
 
-    private static @Nullable Descriptor descriptor(@Nullable Translation pte) {
+    static @Nullable Descriptor descriptor(@Nullable Translation pte) {
         return pte == null
                 ? null
                 : new Descriptor(
@@ -66,6 +66,7 @@ final class ModelTlbs {
                         false,
                         pte.writable(),
                         pte.writes(),
-                        true);
+                        true,
+                        0);
     }
 }

@@ -44,7 +44,7 @@ final class StaleTranslation {
         if (tlbi.asid() != Invalidated.ANY && tlbi.asid() != entry.asid()) {
             return Shortfall.OTHER_ASID;
         }
-        if (tlbi.end() <= entry.page() || entry.page() + entry.pages() <= tlbi.first()) {
+        if (!tlbi.covers(entry)) {
             return Shortfall.OTHER_ADDRESS;
         }
         boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();

@@ -28,7 +28,7 @@ final class Tlb {
 
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** These count once their address space runs again. */
+    /** These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
     private final List<Breach> reuses = new ArrayList<>();
 
     Tlb(MmuChecks checks, int bbmLevel) {
@@ -41,6 +41,7 @@ final class Tlb {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
             stale.forEach(one -> one.invalidate(tlbi));
+            reuses.removeIf(reuse -> tlbi.names(reuse.store().entry()) && checks.add(reuse));
         } else if (event instanceof Barrier dsb) {
             stale.removeIf(one -> one.await(dsb));
         } else if (event instanceof Filled fill) {

@@ -3,11 +3,13 @@ package dev.pagetwin.spec.monitor;
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
 import dev.pagetwin.spec.monitor.MmuEvent.Entry;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
@@ -50,27 +52,12 @@ final class TlbMonitors {
                 }
             });
 
-    /**
-     * The hardware may use any of them for any page of the block, so a missing or different PTE makes accesses
-     * unpredictable.
-     */
-    static final Monitor CONTPTE_BLOCK_IS_WHOLE = Monitor.named("ContpteBlockIsWhole")
-            .says("If one PTE of a block has PTE_CONT, all do.")
-            .harm("an access to the contpte block at {0} may reach an unmapped page")
-            .checkedBy(everyContpteBlock(
-                    block -> block.entries().stream().allMatch(one -> one != null && one.contiguous())));
-
-    /** The hardware reads one PFN and derives the others from the address. */
-    static final Monitor CONTPTE_BLOCK_IS_ALIGNED = Monitor.named("ContpteBlockIsAligned")
-            .says("A contpte block maps consecutive, naturally aligned frames.")
-            .harm("an access to the contpte block at {0} may reach the wrong page")
-            .checkedBy(everyContpteBlock(TlbMonitors::aligned));
-
-    /** Dirty bits may differ: hardware sets any one of them for the whole folio. */
-    static final Monitor CONTPTE_BLOCK_IS_UNIFORM = Monitor.named("ContpteBlockIsUniform")
-            .says("The PTEs of a contpte block have the same permissions and memory type.")
-            .harm("an access to the contpte block at {0} may get the wrong permissions")
-            .checkedBy(everyContpteBlock(TlbMonitors::isUniform));
+    static final Monitor CONTPTE_BLOCK_IS_WHOLE =
+            of(ContpteRule.WHOLE, "an access to the contpte block at {0} may reach an unmapped page");
+    static final Monitor CONTPTE_BLOCK_IS_ALIGNED =
+            of(ContpteRule.ALIGNED, "an access to the contpte block at {0} may reach the wrong page");
+    static final Monitor CONTPTE_BLOCK_IS_UNIFORM =
+            of(ContpteRule.UNIFORM, "an access to the contpte block at {0} may get the wrong permissions");
 
     /** Its access and dirty flags are only meaningful per folio. */
     static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = Monitor.named("ContpteBlockIsOneFolio")
@@ -90,27 +77,11 @@ final class TlbMonitors {
         };
     }
 
-    private static boolean aligned(BlockAfterStep block) {
-        int size = block.entries().size();
-        int start = -1;
-        for (int i = 0; i < size; i++) {
-            HardwareEvent.Translation one = block.entries().get(i);
-            if (one != null) {
-                int from = one.page().index() - i;
-                if (from % size != 0 || (start >= 0 && from != start)) {
-                    return false;
-                }
-                start = from;
-            }
-        }
-        return true;
-    }
-
-    private static boolean isUniform(BlockAfterStep block) {
-        return block.valid().stream()
-                        .map(one -> List.of(one.writable(), one.tagged()))
-                        .distinct()
-                        .count()
-                == 1;
+    private static Monitor of(ContpteRule rule, String harm) {
+        return Monitor.named(rule.title()).says(rule.sentence()).harm(harm).checkedBy(everyContpteBlock(block -> {
+            List<@Nullable Descriptor> ptes = new ArrayList<>();
+            block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
+            return rule.holds(ptes, ptes.size());
+        }));
     }
 }

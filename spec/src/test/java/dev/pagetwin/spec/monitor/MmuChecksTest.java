@@ -24,7 +24,7 @@ class MmuChecksTest {
     private static final Entry NEIGHBOUR = new Entry(7, 513, 1, 16);
     private static final Entry PMD = new Entry(7, 512, 512, 16);
     private static final Descriptor DIRTY = page(1024, "dirty");
-    private static final Descriptor TABLE = new Descriptor(9, true, false, false, false, false, false, false, false);
+    private static final Descriptor TABLE = Descriptor.ofTable(9);
     private static final Barrier STORES = new Barrier(false, false, 0);
     private static final Barrier FULL = new Barrier(true, false, 0);
     private static final Invalidated FLUSH = new Invalidated(7, 512, 513, ANY, false, false, 0);
@@ -42,7 +42,8 @@ class MmuChecksTest {
                 bits.contains("exec"),
                 bits.contains("dirty") || bits.contains("clean"),
                 bits.contains("dirty"),
-                !bits.contains("old"));
+                !bits.contains("old"),
+                0);
     }
 
     private static Stored store(Entry entry, Descriptor was, Descriptor now) {
@@ -108,6 +109,14 @@ class MmuChecksTest {
         assertThat(shortfalls(CLEAR, STORES, FLUSH, here, BACK)).containsExactly(Shortfall.NO_DSB_AFTER);
         assertThat(broken(new Stored(PTE, DIRTY, null, true, 1, THREAD), here, local, here, BACK))
                 .isEmpty();
+    }
+
+    @Test
+    void aLateFlushByAddressShowsThatAReusedFrameHadALiveOwner() {
+        MmuEvent fill = new MmuEvent.Filled(1024, OTHER);
+        Invalidated whole = new Invalidated(7, 0, Long.MAX_VALUE, ANY, false, false, 0);
+        assertThat(broken(CLEAR, fill, STORES, FLUSH, FULL)).containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
+        assertThat(broken(CLEAR, fill, STORES, whole, FULL)).isEmpty();
     }
 
     @Test

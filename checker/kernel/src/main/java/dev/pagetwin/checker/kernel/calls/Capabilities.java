@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.calls;
 
+import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
@@ -37,7 +38,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
 
     /** {@code CONT_PTES}. */
     public static int blockPages(int pageSize) {
-        return pageSize == 4096 ? 16 : pageSize == 16384 ? 128 : 32;
+        int bits = Integer.numberOfTrailingZeros(pageSize);
+        return ContpteRule.blockSize(bits, bits);
     }
 
     public int contOrder() {

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.kernel.observe;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -66,7 +66,7 @@ public record Gauge(String name, List<Term> terms) {
                                 "anon_transparent_hugepages",
                                 "shmem_hugepages",
                                 "file_hugepages")),
-                new Gauge(PAGE_TABLES, vmstat("page_table_pages")),
+                new Gauge(PAGE_TABLES, vmstat("page_table_pages"), withoutKernelTables(1)),
                 new Gauge(
                         "pins",
                         vmstat("foll_pin_acquired"),
@@ -112,16 +112,20 @@ public record Gauge(String name, List<Term> terms) {
         terms.add(new Term(-pageKilobytes, VMSTAT, "pgfree "));
         terms.add(new Term(-pageKilobytes, VMSTAT, "nr_zspages "));
         terms.add(new Term(-pageKilobytes, BRD_PAGES, ""));
+        terms.add(withoutKernelTables(pageKilobytes));
         return terms;
+    }
+
+    /**
+     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for that are
+     * never freed. Newer kernels count them as page tables, and older ones not at all.
+     */
+    private static Term withoutKernelTables(int factor) {
+        return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
     }
 
     public static Optional<Gauge> named(String name, int pageSize) {
         return all(pageSize).stream().filter(gauge -> gauge.name.equals(name)).findFirst();
-    }
-
-    /** The stacks of many children take new vmalloc space, whose page tables newer kernels count too. */
-    public boolean exactFor(Program program) {
-        return !program.uses(Arg.COUNT) || !name.equals(PAGE_TABLES) && !name.equals(UNACCOUNTED);
     }
 
     /**

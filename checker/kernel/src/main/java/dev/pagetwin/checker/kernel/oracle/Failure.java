@@ -53,7 +53,6 @@ public record Failure(
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
         PROCESS_DIED(Source.OBSERVATION, "process died"),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
-        BROKEN_CONTPTE(Source.PAGE_TABLES, "broken contpte block"),
         LEAK(Source.LEAK, "leaked"),
         INVARIANT(Source.INVARIANTS, ""),
         BREACH(Source.MONITOR, ""),
@@ -83,9 +82,9 @@ public record Failure(
         return new Failure(kind, "", call, message, "", null, 0);
     }
 
-    static Failure of(Violation violation, int call) {
+    static Failure of(Violation violation, int call, String remark) {
         Kind kind = Kind.valueOf(violation.mismatch().kind().name());
-        return new Failure(kind, "", call, violation.getMessage(), "", violation.mismatch(), 0);
+        return new Failure(kind, "", call, violation.getMessage() + remark, "", violation.mismatch(), 0);
     }
 
     /**

@@ -20,15 +20,12 @@ public final class KernelChecks {
     static {
         Stream.of(MmuRule.values()).forEach(rule -> put(ANY, "on each store, TLBI and barrier", rule.title()));
         StateChecks.CHECKED.keySet().forEach(name -> put(List.of("--linux"), "on the state after each call", name));
+        PageTables.CHECKED.forEach(
+                name -> put(ANY, "on the caller's page tables, and what it reads through them", name));
         put(
                 ANY,
-                "on the caller's page tables after each call",
-                "ContpteBlockIsWhole ContpteBlockIsAligned ContpteBlockIsUniform");
-        put(
-                ANY,
-                "only by what processes read",
-                "ProgramReadsItsData ProgramReadsItsTags NoStaleTags NoLostData NoLostTags EmptyEntryReadsZero"
-                        + " ZeroPageReadsZero OnlyLazyFreeIsDiscardable PinnedPageStays SharedPteMapsFilePage");
+                "only by what processes read, without a count",
+                "NoStaleTags OnlyLazyFreeIsDiscardable PinnedPageStays");
         put(
                 List.of(),
                 "no kernel has dynamic tag storage",
@@ -39,8 +36,7 @@ public final class KernelChecks {
                 List.of(),
                 "it is about the middle of a call, and the state is read only at rest",
                 "MigrationEntryPageIsLocked DestinationHasOneSource TagLockHasOneHolder ClearingPrecedesFlag FlagAfterTags");
-        put(List.of(), "VMAs and the sizes of folios are not read", "PmdMapsOneFolio WipeOnForkVmaIsPrivate");
-        put(List.of(), "the page cache and the swap cache are not read", "ShmemSlotHasOneUser SlotHasOnePage");
+        put(List.of(), "VMAs are not read", "WipeOnForkVmaIsPrivate");
         put(List.of(), "swapoff frees the counts with the device", "DisabledSwapDeviceIsEmpty");
         put(List.of(), "only the kernel can tell, with CONFIG_DEBUG_ATOMIC_SLEEP", "NoSleepUnderSpinlock");
     }

@@ -7,6 +7,7 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** What the specification's monitors and invariants say about a trace since its last pause. */
@@ -20,5 +21,9 @@ public record Monitoring(MmuChecks rules, StateChecks invariants) {
             granted.remove(Exemption.LAZY_FREE);
         }
         return new Monitoring(trace.mmu().check(granted), StateChecks.of(trace.states()));
+    }
+
+    Monitoring plus(Map<String, Long> reached) {
+        return new Monitoring(rules, invariants.plus(reached));
     }
 }

@@ -11,8 +11,11 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -61,8 +64,9 @@ public record Outcome(
 
     /** Judges observations, page tables and states. What a process has seen says more than a broken invariant. */
     static Outcome judge(Program program, Trace trace, int pageSize) {
-        Outcome seen = judgeCalls(program, trace, pageSize);
-        Monitoring monitoring = Monitoring.of(program.calls(), trace);
+        Map<String, Long> reached = new HashMap<>();
+        Outcome seen = judgeCalls(program, trace, pageSize, name -> reached.merge(name, 1L, Long::sum));
+        Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(reached);
         Failure broken = monitoring.invariants().failure();
         return broken == null || seen.failure() != null
                 ? new Outcome(program, trace, seen.judged, seen.failures, seen.abandoned, monitoring)
@@ -70,15 +74,17 @@ public record Outcome(
                         program, trace, Math.min(seen.judged, broken.call() - 1), List.of(broken), null, monitoring);
     }
 
-    private static Outcome judgeCalls(Program program, Trace trace, int pageSize) {
+    private static Outcome judgeCalls(Program program, Trace trace, int pageSize, Consumer<String> counter) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
             return of(program, trace, 0, null, "the kernel refused the setup");
         }
         Oracle oracle = Oracle.initial(program.setup());
+        PageTables tables = null;
         int judged = 0;
         for (Step step : program.steps()) {
             int first = judged + 1;
+            Consumer<String> reached = first < trace.firstCall() ? name -> {} : counter;
             if (program.setup().has(Arg.UNCHECKED) && forkFailed(step, trace, first)) {
                 return of(program, trace, judged, null, "fork failed");
             }
@@ -105,18 +111,18 @@ public record Outcome(
                 oracle = oracle.after(step, seen);
             } catch (Violation violation) {
                 String shortage = shortage(program, step.calls().get(violation.call()), violation.mismatch());
-                return of(
-                        program,
-                        trace,
-                        judged,
-                        shortage == null ? Failure.of(violation, first + violation.call()) : null,
-                        shortage);
+                String remark = tables == null ? "" : tables.explain(step.first(), violation.mismatch());
+                Failure wrong = shortage == null ? Failure.of(violation, first + violation.call(), remark) : null;
+                return of(program, trace, judged, wrong, shortage);
+            }
+            if (tables != null) {
+                tables.count(step.first(), reached);
             }
             long[] descriptors = checksPageTables(program) ? trace.pageTables(first) : null;
-            Failure failure = descriptors == null
+            tables = descriptors == null
                     ? null
-                    : PageTables.check(
-                            descriptors, oracle.memory(), step.first().mm(), pageSize, first);
+                    : new PageTables(descriptors, oracle.memory(), step.first().mm(), pageSize);
+            Failure failure = tables == null ? null : tables.check(first, reached);
             if (failure != null) {
                 return of(program, trace, judged, failure, null);
             }

@@ -1,26 +1,73 @@
 package dev.pagetwin.checker.kernel.oracle;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.vm.MmuTrace;
+import dev.pagetwin.spec.monitor.ContpteRule;
+import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Violation;
 import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Invariants of the real page tables. Their format is the architecture's, so no kernel symbol is needed. */
+/** The page tables of one process after a step. Their format is the architecture's, so no kernel symbol is needed. */
 public final class PageTables {
     private static final long VALID = 1;
     private static final long PAGE = 3;
-    private static final long USER = 1 << 6;
-    private static final long READ_ONLY = 1 << 7;
-    private static final long DIRTY_BIT_MODIFIER = 1L << 51;
     private static final long CONTIGUOUS = 1L << 52;
-    private static final long ADDRESS = (1L << 48) - (1 << 12);
 
-    /** Memory type, shareability, and the user, not-global and execute-never bits. Access and dirty state may differ. */
-    private static final long ATTRIBUTES = 7 << 2 | USER | 3 << 8 | 1 << 11 | 3L << 53;
+    /** Linux's {@code PTE_SPECIAL}. In the VMAs of a checked program, only the zero page has it. */
+    private static final long SPECIAL = 1L << 56;
 
-    private PageTables() {}
+    /** The names of the invariants and monitors that are checked with these tables. */
+    public static final List<String> CHECKED = Stream.concat(
+                    Stream.of(ContpteRule.values()).map(ContpteRule::title),
+                    Stream.of(Source.values()).flatMap(source -> Stream.of(source.ofData, source.ofTags)))
+            .distinct()
+            .toList();
+
+    /** Where a read finds its page, and the invariants that it then tests. */
+    private enum Source {
+        PRIVATE_PTE("was mapped", "ProgramReadsItsData", "ProgramReadsItsTags"),
+        SHARED_PTE("was mapped", "SharedPteMapsFilePage", "SharedPteMapsFilePage"),
+        ZERO_PAGE("was the zero page", "ZeroPageReadsZero", "ZeroPageReadsZero"),
+        NOT_PRESENT("was not present", "NoLostData", "NoLostTags"),
+        EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
+
+        private final String text;
+        private final String ofData;
+        private final String ofTags;
+
+        Source(String text, String ofData, String ofTags) {
+            this.text = text;
+            this.ofData = ofData;
+            this.ofTags = ofTags;
+        }
+    }
+
+    private final long[] descriptors;
+    private final Memory memory;
+    private final int mm;
+    private final int pageSize;
+
+    /** Of a program's page, in base pages. */
+    private final int order;
+
+    /** There is a descriptor for each base page under test. {@code pageSize} is in bytes. */
+    PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
+        this.descriptors = descriptors;
+        this.memory = memory;
+        this.mm = mm;
+        this.pageSize = pageSize;
+        this.order = memory.setup().get(Arg.HUGETLB);
+    }
 
     public static boolean valid(long descriptor) {
         return (descriptor & VALID) != 0;
@@ -31,66 +78,101 @@ public final class PageTables {
         return (descriptor & (PAGE | CONTIGUOUS)) == (PAGE | CONTIGUOUS);
     }
 
-    /** Checks the descriptors of process {@code mm} after a call. */
-    static @Nullable Failure check(long[] descriptors, Memory memory, int mm, int pageSize, int call) {
-        int order = memory.setup().get(Arg.HUGETLB);
-        int block = Capabilities.blockPages(pageSize);
-        for (int i = 0; i < Math.min(descriptors.length, memory.pages() << order); i++) {
-            long descriptor = descriptors[i];
-            if (!valid(descriptor)) {
-                continue;
+    /** Checks each PTE against its VMA, and each contpte block. {@code reached} gets the name of each rule that applied. */
+    @Nullable
+    Failure check(int call, Consumer<String> reached) {
+        int size = Capabilities.blockPages(pageSize);
+        int below = memory.setup().get(Arg.BELOW) << order;
+        int end = Math.min(descriptors.length, memory.pages() << order);
+        int unchecked = 0;
+        for (int i = 0; i < end; i++) {
+            Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
+            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, i >> order));
+            if (wrong != null) {
+                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order) + ": " + wrong);
             }
-            Vma vma = memory.vma(mm, i >> order);
-            if ((descriptor & USER) != 0 && !vma.permits(writable(descriptor) ? Vma.Flag.WRITE : Vma.Flag.READ)) {
-                String access = writable(descriptor) ? "writes" : "reads";
-                return Failure.of(
-                        Failure.Kind.WRONG_PTE,
-                        call,
-                        "page " + (i >> order) + ": the PTE allows " + access + ", the VMA does not");
-            }
-            if ((descriptor & USER) != 0 && tagged(descriptor) != vma.has(Vma.Flag.MTE)) {
-                String which =
-                        tagged(descriptor) ? "the PTE is tagged, the VMA is not" : "the VMA is tagged, the PTE is not";
-                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order) + ": " + which);
-            }
-            int index = Math.floorMod(i - (memory.setup().get(Arg.BELOW) << order), block);
-            String broken =
-                    contiguous(descriptor) ? broken(descriptors, i, index, pageSize, memory.pages() << order) : null;
-            if (broken != null) {
-                return Failure.of(
-                        Failure.Kind.BROKEN_CONTPTE, call, "page " + (i >> order) + " has PTE_CONT, but " + broken);
+            if (i >= unchecked && contiguous(descriptors[i])) {
+                int first = i - Math.floorMod(i - below, size);
+                unchecked = first + size;
+                // A wide mapping goes on beyond the end.
+                ContpteRule broken = broken(first, Math.min(unchecked, end), reached);
+                if (broken != null) {
+                    String message = "page " + (i >> order) + " has PTE_CONT. " + broken.sentence();
+                    return new Failure(Failure.Kind.INVARIANT, broken.title(), call, message, "", null, 0);
+                }
             }
         }
         return null;
     }
 
-    /** It is enough that each PTE of a block agrees with its neighbours. A wide mapping goes on beyond {@code end}. */
-    private static @Nullable String broken(long[] descriptors, int at, int index, int pageSize, int end) {
-        int block = Capabilities.blockPages(pageSize);
-        long descriptor = descriptors[at];
-        if ((descriptor & ADDRESS) / pageSize % block != index) {
-            return "its address and its page frame are not equally aligned";
+    private static @Nullable String disagreement(Descriptor pte, Vma vma) {
+        if (!vma.permits(pte.writable() ? Vma.Flag.WRITE : Vma.Flag.READ)) {
+            return "the PTE allows " + (pte.writable() ? "writes" : "reads") + ", the VMA does not";
         }
-        for (int step = index == 0 ? 1 : -1; step <= 1 && index + step < block && at + step < end; step += 2) {
-            long neighbour = at + step < 0 || at + step >= descriptors.length ? 0 : descriptors[at + step];
-            if (!contiguous(neighbour)) {
-                return "its neighbour in the block " + (valid(neighbour) ? "has not" : "is not valid");
-            }
-            if ((neighbour & ADDRESS) != (descriptor & ADDRESS) + (long) step * pageSize) {
-                return "the block's page frames are not contiguous";
-            }
-            if (((neighbour ^ descriptor) & ATTRIBUTES) != 0 || writable(neighbour) != writable(descriptor)) {
-                return "its neighbour in the block has other permissions or attributes";
+        if (pte.tagged() != vma.has(Vma.Flag.MTE)) {
+            return pte.tagged() ? "the PTE is tagged, the VMA is not" : "the VMA is tagged, the PTE is not";
+        }
+        return null;
+    }
+
+    private @Nullable ContpteRule broken(int first, int end, Consumer<String> reached) {
+        List<@Nullable Descriptor> block = new ArrayList<>();
+        for (int i = first; i < end; i++) {
+            block.add(i < 0 ? null : MmuTrace.leaf(descriptors[i], pageSize));
+        }
+        for (ContpteRule rule : ContpteRule.values()) {
+            reached.accept(rule.title());
+            if (!rule.holds(block, Capabilities.blockPages(pageSize))) {
+                return rule;
             }
         }
         return null;
     }
 
-    private static boolean tagged(long descriptor) {
-        return (descriptor >> 2 & 7) == MmuTrace.TAGGED;
+    /** Gives {@code reached} the invariant that the next call tests with each page that it reads. */
+    void count(Call next, Consumer<String> reached) {
+        CallRow row = CallTable.row(next.type());
+        boolean data = row.has(CallRow.Flag.READS_DATA);
+        boolean tags = row.has(CallRow.Flag.READS_TAGS);
+        for (int page = 0; (data || tags) && page < next.len(); page++) {
+            Source source = source(next, page);
+            if (source != null && data) {
+                reached.accept(source.ofData);
+            }
+            if (source != null && tags && memory.vma(mm, next.va() + page).has(Vma.Flag.MTE)) {
+                reached.accept(source.ofTags);
+            }
+        }
     }
 
-    private static boolean writable(long descriptor) {
-        return (descriptor & READ_ONLY) == 0 || (descriptor & DIRTY_BIT_MODIFIER) != 0;
+    /** For the message of a wrong read by the next call: where its page was, and the invariant. May be empty. */
+    String explain(Call next, Violation.Mismatch wrong) {
+        Source source = source(next, wrong.page());
+        return source == null
+                ? ""
+                : switch (wrong.kind()) {
+                    case LOST_DATA, WRONG_DATA -> "; it " + source.text + " (" + source.ofData + ")";
+                    case LOST_TAGS, WRONG_TAGS -> "; it " + source.text + " (" + source.ofTags + ")";
+                    case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
+                };
+    }
+
+    /** Null unless the call can read that page through these tables. */
+    private @Nullable Source source(Call next, int page) {
+        int va = next.va() + page;
+        if (next.mm() != mm || !next.type().takes(Arg.VA) || next.has(Arg.RACE) || va << order >= descriptors.length) {
+            return null;
+        }
+        Vma vma = memory.vma(mm, va);
+        long descriptor = descriptors[va << order];
+        if (!vma.permits(Vma.Flag.READ)) {
+            return null;
+        }
+        if (valid(descriptor)) {
+            return (descriptor & SPECIAL) != 0
+                    ? Source.ZERO_PAGE
+                    : vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
+        }
+        return descriptor != 0 || vma.fileBacked() ? Source.NOT_PRESENT : Source.EMPTY;
     }
 }

@@ -272,7 +272,7 @@ public final class Runner implements AutoCloseable {
         if (crash != null) {
             return outcome.alsoFailing(List.of(crash.afterTheCalls()));
         }
-        return outcome.alsoFailing(leaks(growth.usage().gauges(), all));
+        return outcome.alsoFailing(leaks(growth.usage().gauges()));
     }
 
     /** The instructions that run in the boot, in some programs and in the deferred work after them. */
@@ -388,11 +388,10 @@ public final class Runner implements AutoCloseable {
         return reading;
     }
 
-    private List<Failure> leaks(Map<String, Long> growth, List<Program> programs) {
+    private List<Failure> leaks(Map<String, Long> growth) {
         int pageSize = vm().pageSize();
         return Gauge.all(pageSize).stream()
-                .filter(gauge ->
-                        growth.containsKey(gauge.name()) && programs.stream().allMatch(gauge::exactFor))
+                .filter(gauge -> growth.containsKey(gauge.name()))
                 .map(gauge -> {
                     long amount = growth.getOrDefault(gauge.name(), 0L);
                     String message = "each run leaves " + gauge.more(amount, pageSize);

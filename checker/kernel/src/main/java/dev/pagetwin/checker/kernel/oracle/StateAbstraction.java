@@ -17,6 +17,7 @@ import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
@@ -36,7 +37,6 @@ import java.util.function.IntPredicate;
  */
 final class StateAbstraction {
     private static final MmId MM = MmId.of(0);
-    private static final int PAGE_BITS = 12;
 
     private final GuestState guest;
     private Machine machine;
@@ -65,11 +65,23 @@ final class StateAbstraction {
         return state.machine;
     }
 
+    /** A PMD mapping, scaled down to its first and its last page. */
+    static Machine pmdMapping(Mapping mapping) {
+        Machine machine = Machine.boot(new Bounds(1, 2, 2, 2, 1, 1, 1, Profile.DEFAULT).withOrder(1));
+        for (int i = 0; i < 2; i++) {
+            machine = i < mapping.blockFolios()
+                    ? machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()))
+                    : machine;
+            machine = machine.withPte(MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, false, false));
+        }
+        return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
+    }
+
     private void addFrame(Pfn id, Frame frame) {
         TagState tags =
                 frame.is(Flag.TAGGED) ? TagState.TAGGED : frame.is(Flag.TAG_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
         machine = machine.withPage(id, new Page(0, machine.blank().tags(), tags, frame.is(Flag.EXCLUSIVE)));
-        if (frame.is(Flag.FREE)) {
+        if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
             return;
         }
         machine = machine.withFolio(
@@ -102,7 +114,7 @@ final class StateAbstraction {
         Pfn page =
                 Pfn.of(first(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
         // The bits that matter are the same for every size.
-        Descriptor bits = MmuTrace.descriptor(mapping.descriptor() | 2, PAGE_BITS, PAGE_BITS);
+        Descriptor bits = MmuTrace.leaf(mapping.descriptor(), 4096);
         Prot prot = bits == null || !bits.user() ? Prot.NONE : bits.writable() ? Prot.RW : Prot.RO;
         return new Pte.Present(page, prot, bits != null && bits.tagged(), false);
     }

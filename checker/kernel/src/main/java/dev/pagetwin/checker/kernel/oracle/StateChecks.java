@@ -43,10 +43,11 @@ public record StateChecks(
                             Part.PAGES,
                             "ExposedTagsAreValid FreePageHasNoState MappedPageIsAllocated WritablePageHasOneOwner"
                                     + " WritableMeansExclusive ExclusivePageHasOneOwner PinnedPageIsExclusive"
-                                    + " MapcountMatchesMappings RefcountMatchesReferences ContpteBlockIsOneFolio"),
+                                    + " MapcountMatchesMappings RefcountMatchesReferences ContpteBlockIsOneFolio PmdMapsOneFolio"),
                     needing(
                             Part.SWAP_SLOTS,
-                            "SwapEntrySlotIsInUse CachedSlotIsInUse SlotInUseIsReferenced SwapCountMatchesEntries"),
+                            "SwapEntrySlotIsInUse CachedSlotIsInUse SlotInUseIsReferenced SwapCountMatchesEntries"
+                                    + " ShmemSlotHasOneUser SlotHasOnePage"),
                     needing(Part.SAVED_TAGS, "NoLeakedTagStorage"))
             .flatMap(some -> some)
             .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
@@ -54,6 +55,10 @@ public record StateChecks(
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
             .filter(one -> CHECKED.containsKey(one.name()))
             .toList();
+    private static final Invariant ONE_FOLIO = INVARIANTS.stream()
+            .filter(one -> one.name().equals("PmdMapsOneFolio"))
+            .findFirst()
+            .orElseThrow();
     private static final List<Monitor> MONITORS =
             Monitors.ALL.stream().filter(one -> CHECKED.containsKey(one.name())).toList();
 
@@ -80,32 +85,47 @@ public record StateChecks(
         Machine machine = StateAbstraction.machine(guest);
         Accounting accounting = StateAbstraction.accounting(guest, machine);
         for (Invariant invariant : INVARIANTS) {
-            Part part = CHECKED.getOrDefault(invariant.name(), Part.PAGES);
             Checks checks = new Checks();
-            if (hasSubject(guest, part) || invariant.name().equals("ExclusivePageHasOneOwner")) {
+            if (hasSubject(guest, CHECKED.getOrDefault(invariant.name(), Part.PAGES))) {
                 invariant.judge(machine, accounting, checks);
             }
             if (count(invariant.name(), checks, reached)) {
-                return failure(guest, call, invariant.name(), invariant.sentence(), checks);
+                return failure(call, invariant.name(), place(guest, checks), invariant.sentence());
+            }
+        }
+        for (Mapping mapping : guest.mappings()) {
+            Checks checks = new Checks();
+            if (mapping.pmd()) {
+                ONE_FOLIO.judge(StateAbstraction.pmdMapping(mapping), accounting, checks);
+            }
+            if (count(ONE_FOLIO.name(), checks, reached)) {
+                return failure(call, ONE_FOLIO.name(), text(guest, mapping), ONE_FOLIO.sentence());
             }
         }
         for (Monitor monitor : MONITORS) {
             Checks checks = new Checks();
             monitor.judge(machine, blocks(guest), checks);
             if (count(monitor.name(), checks, reached)) {
-                return failure(guest, call, monitor.name(), monitor.sentence(), checks);
+                return failure(call, monitor.name(), place(guest, checks), monitor.sentence());
             }
         }
         return null;
     }
 
-    /** A machine has at least one frame and one slot, which must not count as checked. Swap entries can be exclusive too. */
+    /** A machine has at least one frame and one slot, which must not count as checked. */
     private static boolean hasSubject(GuestState guest, Part part) {
         return switch (part) {
-            case PAGES -> !guest.frames().isEmpty();
+            case PAGES -> !guest.frames().isEmpty() || guest.mappings().stream().anyMatch(Mapping::exclusive);
             case SWAP_SLOTS -> !guest.slots().isEmpty();
             case SAVED_TAGS -> guest.slots().stream().anyMatch(GuestState.Slot::savedTags);
         };
+    }
+
+    /** With the counts of checks that were made elsewhere. */
+    StateChecks plus(Map<String, Long> more) {
+        Map<String, Long> all = new HashMap<>(reached);
+        all.putAll(more);
+        return new StateChecks(all, failure);
     }
 
     /** Returns whether a check has failed. */
@@ -119,7 +139,7 @@ public record StateChecks(
     private static List<HardwareEvent> blocks(GuestState guest) {
         HardwareEvent.Translation contiguous = new HardwareEvent.Translation(Pfn.of(0), true, false, false, false);
         return guest.mappings().stream()
-                .filter(mapping -> mapping.blockFolios() > 0)
+                .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
                 .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(
                         MmId.of(0),
                         Va.of(guest.mappings().indexOf(mapping)),
@@ -128,16 +148,23 @@ public record StateChecks(
                 .toList();
     }
 
-    /** The last id of the place is a frame, a slot, a mapping or the offset of a frame. */
-    private static Failure failure(GuestState guest, int call, String name, String sentence, Checks checks) {
+    private static Failure failure(int call, String name, String found, String sentence) {
+        return new Failure(Failure.Kind.INVARIANT, name, call, found + ". " + sentence, "", null, 0);
+    }
+
+    /** Its last id is a mapping, a slot, a frame, or an offset in the file, where the slots follow the frames. */
+    private static String place(GuestState guest, Checks checks) {
         String id = checks.broken().get(0).replaceFirst(".* ", "");
         int index = Integer.parseInt(id.substring(1));
-        String found = switch (id.charAt(0)) {
+        int frames = Math.max(1, guest.frames().size());
+        return switch (id.charAt(0)) {
             case 'v' -> text(guest, guest.mappings().get(index));
             case 's' -> text(guest, guest.slots().get(index));
-            default -> text(guest, guest.frames().get(index));
+            default ->
+                index < frames
+                        ? text(guest, guest.frames().get(index))
+                        : text(guest, guest.slots().get(index - frames));
         };
-        return new Failure(Failure.Kind.INVARIANT, name, call, found + ". " + sentence, "", null, 0);
     }
 
     private static String text(GuestState guest, Mapping mapping) {

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.monitor.Exemption;
@@ -12,7 +11,6 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
 
 /** What a search did, so that a pass can say what was tested. Counters have names such as {@code call mmap}. */
 public final class Statistics {
@@ -78,9 +76,6 @@ public final class Statistics {
             Call call = outcome.program().calls().get(i - 1);
             Trace.Completion done = outcome.trace().completion(i);
             Trace.Completion next = outcome.trace().completion(i + 1);
-            long[] descriptors = Outcome.checksPageTables(outcome.program())
-                    ? outcome.trace().pageTables(i)
-                    : null;
             add(
                     "calls unchecked",
                     outcome.program().setup().has(Arg.UNCHECKED) || call.type().invisible() ? 1 : 0);
@@ -92,9 +87,6 @@ public final class Statistics {
                     add("races on two CPUs", outcome.program().setup().has(Arg.CPUS) ? 1 : 0);
                 }
             }
-            add(
-                    "contpte checks",
-                    descriptors != null && LongStream.of(descriptors).anyMatch(PageTables::contiguous) ? 1 : 0);
         }
     }
 

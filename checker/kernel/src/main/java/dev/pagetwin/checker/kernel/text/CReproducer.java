@@ -71,7 +71,7 @@ public final class CReproducer {
         String blindSpot = switch (failure.source()) {
             case OBSERVATION -> value != null || dies ? "" : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
-            case INVARIANTS -> "a process cannot see the kernel's counts and flags: use pagetwin replay";
+            case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";
             case LEAK -> gauge.isEmpty() ? "no counter is known for this leak: use pagetwin replay" : "";
             case CRASH ->

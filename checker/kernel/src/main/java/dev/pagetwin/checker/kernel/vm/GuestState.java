@@ -23,7 +23,9 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         EXCLUSIVE,
         TAGGED,
         TAG_LOCK,
-        PINNED
+        PINNED,
+        /** It is allocated, but is neither anonymous nor in a file. No process may map it. */
+        OWNERLESS
     }
 
     /** What {@code swap_map} or the swap table says. */
@@ -57,10 +59,14 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
      *
      * @param process its place in the kernel's list, among those that have an address space
      * @param exclusive of a swap entry
-     * @param blockFolios 1 or 2, as the ends of its contpte block are in one folio or not; else 0
+     * @param blockFolios 1 or 2, as the ends of its contpte block or PMD mapping are in one folio or not; else 0
      */
     public record Mapping(
-            int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {}
+            int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {
+        public boolean pmd() {
+            return blockFolios > 0 && (descriptor & 2) == 0;
+        }
+    }
 
     static GuestState decode(ByteBuffer in) {
         return new GuestState(

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.checker.kernel.vm.Protocol.Event;
+import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.Descriptor;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
@@ -23,7 +24,10 @@ public final class MmuTrace {
     static final int SIZE = STACK + Protocol.EVENT_FRAMES * Long.BYTES;
 
     /** The index of the tagged memory type in Linux's MAIR_EL1, since 5.13. */
-    public static final int TAGGED = 1;
+    private static final int TAGGED = 1;
+
+    /** Memory type, shareability and not-global. Privileged execute-never joins them as bit 0. */
+    private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
     /** No larger block exists with 48 address bits. */
     private static final int MAX_BLOCK_BITS = 30;
@@ -92,7 +96,7 @@ public final class MmuTrace {
         return switch (TYPES[bytes.get(at)]) {
             case STORE ->
                 new MmuEvent.Stored(
-                        new MmuEvent.Entry(asid, page, 1L << shift - pageBits, block(pageBits, shift)),
+                        new MmuEvent.Entry(asid, page, 1L << shift - pageBits, ContpteRule.blockSize(pageBits, shift)),
                         descriptor(was, pageBits, shift),
                         descriptor(now, pageBits, shift),
                         atomic,
@@ -107,20 +111,21 @@ public final class MmuTrace {
         };
     }
 
-    /** The entries in a contiguous block. */
-    private static int block(int pageBits, int shift) {
-        return pageBits == 12 ? 16 : pageBits == 14 && shift == pageBits ? 128 : 32;
+    /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */
+    public static @Nullable Descriptor leaf(long bits, int pageSize) {
+        int pageBits = Integer.numberOfTrailingZeros(pageSize);
+        return descriptor(bits | 2, pageBits, pageBits);
     }
 
     /** Null for an invalid one. {@code shift} is the log2 of the bytes that its entry covers. */
-    public static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
+    static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
         long frame = field(bits, pageBits, 48 - pageBits);
         boolean leaf = shift == pageBits;
         if (!bit(bits, 0) || !bit(bits, 1) && (leaf || shift > MAX_BLOCK_BITS)) {
             return null;
         }
         if (!leaf && bit(bits, 1)) {
-            return new Descriptor(frame, true, false, false, false, false, false, false, false);
+            return Descriptor.ofTable(frame);
         }
         boolean dirty = !bit(bits, 7);
         return new Descriptor(
@@ -132,7 +137,8 @@ public final class MmuTrace {
                 !bit(bits, 54),
                 dirty || bit(bits, 51),
                 dirty,
-                bit(bits, 10));
+                bit(bits, 10),
+                (int) (bits & ATTRIBUTES | field(bits, 53, 1)));
     }
 
     static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {

@@ -80,6 +80,7 @@ public final class Trace {
     private long instructions;
     private long earlierInstructions;
     private int earlierReached;
+    private int firstCall;
     private int busyStates;
     private End end = End.DONE;
     private String console = "";
@@ -99,12 +100,18 @@ public final class Trace {
         instructions = earlier.instructions;
         earlierInstructions = instructions;
         earlierReached = reached.size();
+        firstCall = completions.size();
         console = earlier.console;
     }
 
     /** The number that coverage gives to the kernel instruction at an address. */
     public static int instruction(long address) {
         return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
+    }
+
+    /** The first since the last pause. */
+    public int firstCall() {
+        return firstCall;
     }
 
     /** Calls count from 1; call 0 is the setup. */

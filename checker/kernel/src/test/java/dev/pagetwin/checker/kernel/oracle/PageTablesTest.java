@@ -2,10 +2,16 @@ package dev.pagetwin.checker.kernel.oracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,13 +29,17 @@ class PageTablesTest {
         return LongStream.range(0, pages).map(i -> PTE + CONT + i * pageSize).toArray();
     }
 
-    private static String check(String text, int pageSize, long... descriptors) {
+    private static PageTables tables(String text, int pageSize, long... descriptors) {
         Program program = Program.parse(text);
         Memory memory = Memory.initial(program.setup());
         for (Step step : program.steps()) {
             memory = step.predict(memory);
         }
-        Failure failure = PageTables.check(descriptors, memory, 0, pageSize, 1);
+        return new PageTables(Arrays.copyOf(descriptors, 256), memory, 0, pageSize);
+    }
+
+    private static String check(String text, int pageSize, long... descriptors) {
+        Failure failure = tables(text, pageSize, descriptors).check(1, name -> {});
         return failure == null ? "passes" : failure.text();
     }
 
@@ -44,7 +54,7 @@ class PageTablesTest {
     void aBlockMustBeWhole(int pageSize, int pages) {
         assertThat(check(MAPPED, pageSize, block(pages, pageSize))).isEqualTo("passes");
         assertThat(check(MAPPED, pageSize, block(2 * pages, pageSize))).isEqualTo("passes");
-        assertThat(check(MAPPED, pageSize, block(pages - 1, pageSize))).contains("broken contpte", "is not valid");
+        assertThat(check(MAPPED, pageSize, block(pages - 1, pageSize))).contains("IsWhole");
     }
 
     @Test
@@ -58,18 +68,19 @@ class PageTablesTest {
     /** Bit 7 is read-only, 10 is the access flag, and 51 makes a read-only PTE writable and clean. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            0, 0, is not valid
-            15, 0, is not valid
-            0, 52, has not
-            5, 52, has not
-            0, 12, not equally aligned
-            5, 20, not contiguous
-            5, 2, other permissions
-            5, 6, other permissions
-            5, 7, other permissions
-            5, 8, other permissions
-            5, 11, other permissions
-            5, 54, other permissions
+            0, 0, IsWhole
+            15, 0, IsWhole
+            0, 52, IsWhole
+            5, 52, IsWhole
+            0, 12, IsAligned
+            5, 20, IsAligned
+            5, 2, IsUniform
+            5, 6, IsUniform
+            5, 7, IsUniform
+            5, 8, IsUniform
+            5, 11, IsUniform
+            5, 53, IsUniform
+            5, 54, IsUniform
             5, 10, passes
             5, 7 51, passes
             """)
@@ -100,10 +111,12 @@ class PageTablesTest {
     void blocksAreAlignedToThePageTableBoundary() {
         String shifted = "setup pages=32 below=8; mmap len=32";
         long[] descriptors = Arrays.copyOfRange(block(32, 4096), 8, 32);
-        assertThat(check(shifted, 4096, descriptors)).contains("page 0", "is not valid");
+        assertThat(check(shifted, 4096, descriptors)).contains("page 0", "IsWhole");
         Arrays.fill(descriptors, 0, 8, 0);
         assertThat(check(shifted, 4096, descriptors)).isEqualTo("passes");
-        assertThat(check(MAPPED, 4096, descriptors)).contains("not equally aligned");
+        assertThat(check(MAPPED, 4096, Arrays.copyOfRange(descriptors, 8, 24))).isEqualTo("passes");
+        assertThat(check(MAPPED, 4096, Arrays.copyOfRange(block(32, 4096), 8, 24)))
+                .contains("IsAligned");
     }
 
     @Test
@@ -118,5 +131,28 @@ class PageTablesTest {
                 .isEqualTo("passes");
         assertThat(check("setup pages=2 hugetlb=4; mmap", 4096, block(32, 4096)))
                 .contains("wrong PTE", "page 1:");
+    }
+
+    /** Bit 0 is valid, 2 tagged and 56 special. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            mmap, 0, ProgramReadsItsData
+            mmap mte=yes, 0 2, ProgramReadsItsData ProgramReadsItsTags
+            mmap, 0 56, ZeroPageReadsZero
+            mmap map=shared, 0, SharedPteMapsFilePage
+            mmap mte=yes, 20, NoLostData NoLostTags
+            mmap map=shared, , NoLostData
+            mmap, , EmptyEntryReadsZero
+            mmap prot=none, 0, ''
+            """)
+    void aReadTestsTheInvariantForWhereItsPageWas(String calls, String set, String invariants) {
+        PageTables tables = tables("setup; " + calls, 4096, set == null ? 0 : bits(set));
+        Call read = Call.of(CallType.READ);
+        List<String> reached = new ArrayList<>();
+        tables.count(read, reached::add);
+        tables.count(read.with(Arg.MM, 1), reached::add);
+        assertThat(String.join(" ", reached)).isEqualTo(invariants);
+        assertThat(tables.explain(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
+                .contains(invariants.split(" ")[0]);
     }
 }

@@ -37,6 +37,13 @@ class StateChecksTest {
             wrong("MapcountMatchesMappings", frame(1, 3), READ_ONLY, READ_ONLY),
             wrong("RefcountMatchesReferences", frame(1, 1), READ_ONLY),
             wrong("ContpteBlockIsOneFolio", frame(1, 2), pte(0xc3, 2)),
+            wrong("PmdMapsOneFolio", frame(1, 2), pte(0xc1, 2)),
+            wrong("ShmemSlotHasOneUser", new Slot(ENTRY, Use.SHMEM, 1, false), SWAPPED),
+            wrong(
+                    "SlotHasOnePage",
+                    new Frame(PFN, 1 << ANONYMOUS.ordinal(), 0, 1, ENTRY),
+                    new Frame(PFN + 1, 1 << ANONYMOUS.ordinal(), 0, 1, ENTRY),
+                    new Slot(ENTRY, Use.CACHED, 0, false)),
             wrong("SwapEntrySlotIsInUse", new Slot(ENTRY, Use.CACHED, 0, false), SWAPPED),
             wrong(
                     "CachedSlotIsInUse",
@@ -85,6 +92,14 @@ class StateChecksTest {
     }
 
     @Test
+    void aFrameThatHasLostItsOwnerMayNotBeMapped() {
+        assertThat(check(List.of(frame(0, 0, Flag.OWNERLESS), READ_ONLY))
+                        .failure()
+                        .title())
+                .isEqualTo("MappedPageIsAllocated");
+    }
+
+    @Test
     void aLeakNamesItsSlot() {
         assertThat(check(WRONG.get("NoLeakedTagStorage")).failure().message())
                 .startsWith("swap slot 1:12 (free, swap count 0, saved tags) in 0 PTEs");
@@ -95,6 +110,8 @@ class StateChecksTest {
         List<List<Object>> right = List.of(
                 List.of(frame(1, 3, ANONYMOUS, EXCLUSIVE, TAGGED), pte(0x47, 1)),
                 List.of(frame(2, 3), WRITABLE, WRITABLE),
+                List.of(frame(1, 2), pte(0xc1, 1)),
+                List.of(frame(0, 0, Flag.OWNERLESS)),
                 List.of(frame(1, 1, ANONYMOUS), pte(0x8c6 /* PROT_NONE and tagged */, 0)),
                 List.of(new Slot(ENTRY, Use.CACHED, 0, true)),
                 List.of(new Slot(ENTRY, Use.SHMEM, 1, true)),
@@ -105,6 +122,10 @@ class StateChecksTest {
     @Test
     void onlyWhatWasReadIsCounted() {
         assertThat(check(List.of(new Slot(ENTRY, Use.SHMEM, 1, false))).reached())
-                .containsOnlyKeys("SwapEntrySlotIsInUse", "SlotInUseIsReferenced", "SwapCountMatchesEntries");
+                .containsOnlyKeys(
+                        "SwapEntrySlotIsInUse",
+                        "SlotInUseIsReferenced",
+                        "SwapCountMatchesEntries",
+                        "ShmemSlotHasOneUser");
     }
 }

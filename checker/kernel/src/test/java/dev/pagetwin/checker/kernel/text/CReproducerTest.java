@@ -43,8 +43,7 @@ class CReproducerTest {
 
     @Test
     void saysWhatItCannotSee() {
-        assertThat(source(Failure.Source.PAGE_TABLES, "broken contpte block"))
-                .contains(".blind_spot = \"user space cannot see");
+        assertThat(source(Failure.Source.PAGE_TABLES, "wrong PTE")).contains(".blind_spot = \"user space cannot see");
         assertThat(source(Failure.Source.LEAK, "leaked things")).contains(".blind_spot = \"no counter");
         assertThat(source(Failure.Source.LEAK, "leaked swap slots")).contains(".blind_spot = \"\"", "SwapFree:");
         assertThat(source(Failure.Source.CRASH, "WARNING in f")).contains(".blind_spot = \"\"");

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.oracle.StateChecks;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
@@ -25,6 +26,7 @@ import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
@@ -134,6 +136,7 @@ final class KernelSummary {
             counts("monitors", "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
         }
         searches.group(Statistics.EXEMPTION).forEach((name, count) -> counts("exempted", "%,d times %s", count, name));
+        PageTables.CHECKED.forEach(name -> counts("monitors", "%,d times %s", invariants.getOrDefault(name, 0L), name));
         if (searches.get(Statistics.STATES) > 0) {
             counts(
                     "states",
@@ -367,7 +370,7 @@ final class KernelSummary {
                 "%,d of results, %,d for leaks, %,d of contpte blocks",
                 done.get("calls") - done.get("calls unchecked"),
                 done.get("leak checks"),
-                done.get("contpte checks"));
+                done.get(Statistics.INVARIANT + ContpteRule.WHOLE.title()));
         skipped(skips(campaign.kernel(), done));
         counters.putAll(done.group(""));
         if (search.errors().isEmpty() && search.bugs().stream().allMatch(Bug::known)) {

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "monitor.c"
+
+#include "fake.h"
+
+#define ROOT (LINEAR + 2 * PAGE)
+#define DATA (LINEAR + 8 * PAGE)
+#define DC_ZVA_X0 0xd50b7420UL
+#define DIRTY (RAM_BASE + 8UL * PAGE | PTE_VALID | PTE_TABLE | PTE_DBM)
+#define CLEAN (DIRTY | PTE_READ_ONLY)
+
+static u64 registers[REGISTERS] = { [SP] = LINEAR + RAM_SIZE };
+
+u64 read_register(int which)
+{
+	return registers[which];
+}
+
+struct tables tables_of(int ttbr)
+{
+	return (struct tables){ RAM_BASE + 2 * PAGE, PAGE_BITS + 9, PAGE_BITS };
+}
+
+int unwind(const struct tables *tables, u64 *stack, int depth, int max_depth)
+{
+	return depth;
+}
+
+void fail(const char *why)
+{
+	puts(why);
+	exit(1);
+}
+
+void *snapshot_allocate(u64 size)
+{
+	return calloc(size, 1);
+}
+
+_Bool qemu_plugin_mem_is_store(u32 access)
+{
+	return access;
+}
+
+unsigned int qemu_plugin_mem_size_shift(u32 access)
+{
+	return 3;
+}
+
+/* Returns the number of events. */
+static u64 clear(u64 address, u64 size)
+{
+	event_count = 0;
+	for (registers[X0] = address; registers[X0] < address + size; registers[X0] += ZVA_SIZE)
+		on_fill(0, (void *)DC_ZVA_X0);
+	return event_count;
+}
+
+static u64 store(u64 descriptor, u64 atomic)
+{
+	event_count = 0;
+	poke(ROOT, descriptor);
+	on_access(0, 1, ROOT, (void *)(LINEAR | atomic));
+	return event_count;
+}
+
+static void only_a_page_that_is_cleared_whole_is_filled(void)
+{
+	EXPECT(clear(DATA, PAGE) == 1 && events[0].type == EVENT_FILL);
+	EXPECT(clear(DATA + PAGE / 2, PAGE / 2) == 0);
+	EXPECT(clear(DATA, PAGE / 2) == 0);
+}
+
+static void a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged(void)
+{
+	EXPECT(store(DIRTY, 0) == 1);
+	EXPECT(store(DIRTY, 0) == 0);
+	EXPECT(store(CLEAN, ATOMIC) == 1);
+	EXPECT(store(CLEAN, ATOMIC) == 0);
+	EXPECT(store(CLEAN, 0) == 1 && events[0].was == CLEAN && !events[0].atomic);
+}
+
+static void cpus_are_told_apart_by_their_own_data(void)
+{
+	for (u64 turn = 0; turn < 4; turn++) {
+		event_count = 0;
+		registers[TPIDR] = turn % 2 * PAGE;
+		on_dsb(0, NULL);
+		EXPECT(events[0].cpu == turn % 2);
+	}
+}
+
+int main(void)
+{
+	monitor_prepare(RAM_SIZE, 2);
+	on_eret(0, NULL);
+	only_a_page_that_is_cleared_whole_is_filled();
+	a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged();
+	cpus_are_told_apart_by_their_own_data();
+	return failures;
+}

@@ -1,0 +1,61 @@
+package dev.pagetwin.spec.monitor;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Arm's rules for a block of PTEs of which one has {@code PTE_CONT}. Hardware may use any of them for any of its pages. */
+public enum ContpteRule {
+    WHOLE("ContpteBlockIsWhole", "If one PTE of a block has PTE_CONT, all do."),
+    /** Hardware reads one PFN and derives the others from the address. */
+    ALIGNED("ContpteBlockIsAligned", "A contpte block maps consecutive, naturally aligned frames."),
+    /** Access flags and dirty bits may differ: hardware sets any one of them for the whole folio. */
+    UNIFORM("ContpteBlockIsUniform", "The PTEs of a contpte block have the same permissions and memory type.");
+
+    private final String title;
+    private final String sentence;
+
+    ContpteRule(String title, String sentence) {
+        this.title = title;
+        this.sentence = sentence;
+    }
+
+    /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
+    public static int blockSize(int pageBits, int shift) {
+        return pageBits == 12 ? 16 : pageBits == 14 && shift == pageBits ? 128 : 32;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    public String sentence() {
+        return sentence;
+    }
+
+    /**
+     * @param ptes the block's from its first on, as far as they are known; null is an invalid one
+     * @param size {@code CONT_PTES}
+     */
+    public boolean holds(List<@Nullable Descriptor> ptes, int size) {
+        return IntStream.range(0, ptes.size()).allMatch(i -> holdsAt(ptes, i, size));
+    }
+
+    private boolean holdsAt(List<@Nullable Descriptor> ptes, int index, int size) {
+        Descriptor pte = ptes.get(index);
+        if (pte == null) {
+            return this != WHOLE;
+        }
+        int previous = index - 1;
+        while (previous >= 0 && ptes.get(previous) == null) {
+            previous--;
+        }
+        Descriptor other = previous < 0 ? null : ptes.get(previous);
+        return switch (this) {
+            case WHOLE -> pte.contiguous();
+            case ALIGNED ->
+                pte.frame() % size == index && (other == null || other.frame() - previous == pte.frame() - index);
+            case UNIFORM -> other == null || other.permitsLike(pte);
+        };
+    }
+}
