@@ -74,7 +74,7 @@ record Conditionals(List<Arm> arms) {
             Truth built = code.get(first, last).isEmpty()
                     ? taken.not().and(evaluate(chain.get(i).words(), options))
                     : Truth.YES;
-            arms.add(new Arm(first, last, built, absence(chain.get(i).words())));
+            arms.add(new Arm(first, last, built, absence(chain.get(i).words(), options)));
             // A header is compiled both as C and as assembly.
             taken = chain.get(i).words().stream().anyMatch(word -> word.startsWith("__ASSEMBL"))
                     ? Truth.UNKNOWN
@@ -84,11 +84,16 @@ record Conditionals(List<Arm> arms) {
     }
 
     /** Code that waits for an option is untested. A fallback for a kernel without the option is not. */
-    private static Probe absence(List<String> directive) {
+    private static Probe absence(List<String> directive, Set<String> options) {
         if (directive.get(1).matches("else|ifndef") || directive.get(2).equals("!")) {
             return Probe.ELSE;
         }
-        return directive.stream().anyMatch(OTHER_ARCHITECTURE.asMatchPredicate()) ? Probe.ARCHITECTURE : Probe.IFDEF;
+        if (directive.stream().anyMatch(OTHER_ARCHITECTURE.asMatchPredicate())) {
+            return Probe.ARCHITECTURE;
+        }
+        return Probe.IFDEF.without(directive.stream()
+                .filter(word -> word.startsWith("CONFIG_") && !options.contains(word))
+                .toList());
     }
 
     private static Truth evaluate(List<String> words, Set<String> options) {

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Decides whether enough of a series ran for a pass.
@@ -16,6 +17,7 @@ import java.util.List;
  */
 public record CoverageGate(int failUnder) {
     private static final String TEST = "patch coverage";
+    private static final Pattern OPTION = Pattern.compile("CONFIG_\\w+");
     private static final int SHOWN = 5;
 
     /** PASS, or INCONCLUSIVE with what did not run and how to run it. */
@@ -102,7 +104,16 @@ public record CoverageGate(int failUnder) {
         if (report.lines().stream()
                 .anyMatch(line ->
                         line.status() == Status.NOT_BUILT && !line.reason().equals(Probe.OPTIMISED.missing()))) {
-            lines.add("To build code that the config leaves out: --config FILE");
+            List<String> options = report.lines().stream()
+                    .flatMap(line -> OPTION.matcher(line.reason()).results())
+                    .map(option -> option.group() + "=y")
+                    .distinct()
+                    .toList();
+            add(
+                    lines,
+                    "",
+                    "To build code that the config leaves out: --config FILE"
+                            + (options.isEmpty() ? "" : " with " + Phrases.first(SHOWN, options)));
         }
         lines.add("To accept untested code: --fail-under 0");
         return String.join("\n", lines);

@@ -282,7 +282,7 @@ public final class PatchCoverage {
                         site -> site.probe.equals(Probe.OPTIMISED) && onlyIndented(before, after, hunk, site.line));
             }
             if (sites.isEmpty()) {
-                Site around = site(after, hunk.newFirst(), built ? around(before, after, hunk) : Probe.FILE);
+                Site around = site(after, hunk.newFirst(), built ? around(before, after, hunk) : unbuilt(after.path()));
                 addDeletion(change, hunk, new Site(deletionLine(after, hunk), around.probe, around.folded));
             } else {
                 plans.add(new Plan(change, hunk, sites, false));
@@ -333,7 +333,7 @@ public final class PatchCoverage {
                 .distinct()
                 .toArray()) {
             List<Unit> units = file.on(line, line).mapToObj(file.units()::get).toList();
-            Probe probe = built ? probes.line(file, line) : Probe.FILE;
+            Probe probe = built ? probes.line(file, line) : unbuilt(file.path());
             boolean repeated = units.size() == 1
                     && units.get(0).is(Unit.Kind.DEFINITION)
                     && !definitions.add(List.of(units.get(0).first(), probe.missing()));
@@ -434,5 +434,9 @@ public final class PatchCoverage {
 
     private static String squeeze(List<String> lines) {
         return String.join(" ", lines).strip().replaceAll("\\s+", " ");
+    }
+
+    private Probe unbuilt(String path) {
+        return Probe.FILE.without(tree.optionsThatBuild(path));
     }
 }

@@ -9,11 +9,13 @@ import dev.pagetwin.checker.linux.patch.Series;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The sources and config of the patched kernel. Files are read on demand. */
@@ -51,6 +53,24 @@ final class PatchedTree {
 
     Set<String> options() {
         return options;
+    }
+
+    /** Those that are off, and that the Makefiles of its directories name for a source file or for one of them. */
+    List<String> optionsThatBuild(String path) {
+        List<String> off = new ArrayList<>();
+        String[] parts = path.replaceFirst("\\.[cS]$", ".o").split("/");
+        String directory = "";
+        for (int i = 0; i < parts.length; directory += parts[i++] + "/") {
+            String entry = Pattern.quote(parts[i] + (i + 1 < parts.length ? "/" : ""));
+            Pattern.compile("(?m)^\\S+-\\$\\((CONFIG_\\w+)\\)\\s*[:+]=(?:.*\\s)?" + entry + "(?!\\S)")
+                    .matcher(textIfPresent(directory + "Makefile").replace("\\\n", " "))
+                    .results()
+                    .map(rule -> String.valueOf(rule.group(1)))
+                    .findFirst()
+                    .filter(option -> !options.contains(option))
+                    .ifPresent(off::add);
+        }
+        return off;
     }
 
     SourceFile file(String path) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import java.util.BitSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -18,6 +19,11 @@ record Probe(Set<Integer> instructions, String missing) {
     static final Probe ARCHITECTURE = new Probe(Set.of(), "other architecture");
     static final Probe OPTIMISED = new Probe(Set.of(), "optimised away or merged");
     static final Probe AMBIGUOUS = new Probe(Set.of(), "cannot evaluate its #if");
+
+    /** The same reason, with the config options that would have built the code. */
+    Probe without(List<String> options) {
+        return options.isEmpty() ? this : new Probe(instructions, missing + " without " + String.join(", ", options));
+    }
 
     static Probe any(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();

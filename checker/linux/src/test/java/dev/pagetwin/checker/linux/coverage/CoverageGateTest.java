@@ -224,7 +224,7 @@ class CoverageGateTest {
                 }
                 """));
         assertThat(GATE.judge(report).message()).startsWith("only 1 of 2 changed lines ran");
-        assertThat(GATE.judge(report).detail()).contains("--config");
+        assertThat(GATE.judge(report).detail()).contains("--config FILE with CONFIG_OFF=y");
     }
 
     @Test
