@@ -80,6 +80,21 @@ static void a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged
 	EXPECT(store(CLEAN, 0) == 1 && events[0].was == CLEAN && !events[0].atomic);
 }
 
+/* As mremap does with a whole table. */
+static void a_table_that_moves_takes_its_entries_from_the_old_place(void)
+{
+	u64 pmd = RAM_BASE + 10 * PAGE, link = RAM_BASE + 11 * PAGE | PTE_VALID | PTE_TABLE;
+
+	poke(LINEAR + 10 * PAGE, link);
+	poke(LINEAR + 11 * PAGE + sizeof(u64), DIRTY);
+	follow((struct table){ .address = pmd, .shift = PAGE_BITS + 9, .entries = 512 }, 0);
+	change(pmd + sizeof(u64), link, 0);
+	event_count = 0;
+	change(pmd, 0, 0);
+	EXPECT(event_count == 2 && events[1].address == PAGE && events[1].was == DIRTY &&
+	       !events[1].now);
+}
+
 static void cpus_are_told_apart_by_their_own_data(void)
 {
 	for (u64 turn = 0; turn < 4; turn++) {
@@ -96,6 +111,7 @@ int main(void)
 	on_eret(0, NULL);
 	only_a_page_that_is_cleared_whole_is_filled();
 	a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged();
+	a_table_that_moves_takes_its_entries_from_the_old_place();
 	cpus_are_told_apart_by_their_own_data();
 	return failures;
 }

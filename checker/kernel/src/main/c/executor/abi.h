@@ -3,6 +3,7 @@
  * a C library. */
 
 #define ARRAY_SIZE(array) ((int)(sizeof(array) / sizeof(*(array))))
+#define MTE ".arch armv8.5-a+memtag\n"
 #define NULL ((void *)0)
 
 enum {
@@ -246,6 +247,32 @@ enum {
 #define UDMABUF_CREATE 0x40187542
 #define LOOP_SET_FD 0x4c00
 
+#define KVM_CREATE_VM 0xae01
+#define KVM_CREATE_VCPU 0xae41
+#define KVM_RUN 0xae80
+#define KVM_GET_DIRTY_LOG 0x4010ae42
+#define KVM_SET_USER_MEMORY_REGION 0x4020ae46
+#define KVM_ENABLE_CAP 0x4068aea3
+#define KVM_SET_ONE_REG 0x4010aeac
+#define KVM_ARM_VCPU_INIT 0x4020aeae
+#define KVM_ARM_MTE_COPY_TAGS 0x8030aeb4
+#define KVM_REG_X4 0x6030000000100008
+#define KVM_REG_PC 0x6030000000100040
+#define KVM_REG_SCTLR 0x603000000013c080
+#define KVM_REG_TTBR0 0x603000000013c100
+#define KVM_REG_TCR 0x603000000013c102
+#define KVM_REG_MAIR 0x603000000013c510
+enum {
+	KVM_MEM_LOG_DIRTY_PAGES = 1,
+	KVM_ARM_TARGET_GENERIC_V8 = 5,
+	KVM_EXIT_MMIO = 6,
+	KVM_CAP_ARM_MTE = 205
+};
+enum {
+	KVM_ARM_TAGS_TO_GUEST,
+	KVM_ARM_TAGS_FROM_GUEST
+};
+
 enum {
 	IORING_REGISTER_BUFFERS,
 	IORING_UNREGISTER_BUFFERS
@@ -288,6 +315,19 @@ struct uffd_message {
 	u64 detail;
 	u64 address;
 	u64 unused;
+};
+
+struct memory_slot {
+	u32 number, flags;
+	u64 guest_address, size, address;
+};
+
+/* struct kvm_run after an access to a device. */
+struct guest_exit {
+	u64 unused;
+	u32 reason;
+	u64 unused_more[3];
+	u64 data;
 };
 
 struct iovec {

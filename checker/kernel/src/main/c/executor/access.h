@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Memory accesses. Each page gets one MESSAGE_ACCESS with the fault, if any, and what was read. */
 
-#define MTE ".arch armv8.5-a+memtag\n"
-
 static void on_signal(int signal, struct siginfo *info)
 {
 	struct thread *self;
@@ -63,8 +61,7 @@ static void write_granules(const struct call *call, int page)
 {
 	for (int g = call->granule; g < call->granule + call->granules; g++) {
 		u64 address = address_of(call->va + page) + granule_offset(g);
-		int added = (call->vary ? page : 0) +
-		            (call->vary == ARG_VARY_BY_GRANULE ? g + g / TAGS : 0);
+		int added = varied(call, page, g);
 
 		if (call->type == CALL_STG)
 			stg(address, (call->tag + added) % TAGS);
@@ -189,6 +186,12 @@ static __attribute__((noinline)) int access_page(struct thread *self, int page)
 	case CALL_PIN:
 		asm volatile(MTE "stadd xzr, [%0]" : : "r"(address) : "memory");
 		return FAULT_NONE;
+	case CALL_GUEST_LDG:
+	case CALL_GUEST_STG:
+	case CALL_GUEST_STORE:
+	case CALL_GUEST_PEEK:
+	case CALL_GUEST_POKE:
+		return access_by_guest(self, address, page) ? FAULT_NONE : FAULT_ERROR;
 	default:
 		return access_by_kernel(self, address) ? FAULT_NONE : FAULT_ERROR;
 	}

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The calls of a program. Each returns 0, a number of pages, or a negative errno. */
 
+#define KSWAPD_TIME (1500 * MICROSECOND)
+
 static long start_process(struct process *process, int flags);
 
 static const u8 advice[CALL_TYPES] = {
@@ -235,6 +237,75 @@ static long do_reclaim(u64 size, long longer)
 
 	sys(timer_delete, timer);
 	return result == -EINTR || result == -EAGAIN ? 0 : result;
+}
+
+/* In kB. */
+static long node_memory(int node, const char *key)
+{
+	char path[TEXT_SIZE];
+
+	format(path, "/sys/devices/system/node/node%d/meminfo", node);
+	return read_number(path, key);
+}
+
+/* Raises the watermarks until every node is below its low one, which is a quarter above the
+ * minimum. The emptier node stays above that minimum, so no allocation ends in an OOM kill. */
+static long raise_watermarks(void)
+{
+	enum {
+		PER_MILLE = 1000,
+		MINIMUM_OF_FREE = 900
+	};
+	long all = 0, most_free = 0;
+
+	for (int node = 0; node < NODES; node++) {
+		long total = node_memory(node, "MemTotal:");
+		long free = total > 0 ? node_memory(node, "MemFree:") * PER_MILLE / total : 0;
+
+		all += total;
+		most_free = free > most_free ? free : most_free;
+	}
+	return most_free ? echo(VM "min_free_kbytes", "%d",
+	                        (int)(all * most_free / PER_MILLE * MINIMUM_OF_FREE / PER_MILLE))
+	                 : -ENOENT;
+}
+
+/* Unlike a page fault, a new hugetlb page fails cleanly if reclaim cannot make room for it. */
+static long allocate_on_first_node(void)
+{
+	char path[TEXT_SIZE];
+	long pages;
+
+	format(path, "/sys/devices/system/node/node0/hugepages/hugepages-%dkB/nr_hugepages",
+	       (int)(page_size * CONT_PTES(__builtin_ctzl(page_size)) >> 10));
+	pages = read_number(path, "");
+	return status(pages) ?: echo(path, "%d", (int)pages + 1) ?: echo(path, "%d", (int)pages);
+}
+
+/* A page fault wakes kswapd. It cannot reach its goal, so it runs until the pressure ends. */
+static long run_kswapd(long duration)
+{
+	long pages = sys(mmap, 0, page_size, PROT_READ | PROT_WRITE,
+	                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1);
+
+	if (pages < 0)
+		return pages;
+	sys(munmap, pages, page_size);
+	sleep(0, duration);
+	return 0;
+}
+
+static long do_pressure(const struct call *call)
+{
+	long usual = read_number(VM "min_free_kbytes", "");
+	long result = status(usual) ?: raise_watermarks();
+
+	if (result)
+		return result;
+	result = call->type == CALL_KSWAPD ? run_kswapd(KSWAPD_TIME + call->wait * MICROSECOND)
+	                                   : allocate_on_first_node();
+	echo(VM "min_free_kbytes", "%d", (int)usual);
+	return result;
 }
 
 /* The upper half comes first, so that a batch over the vector cannot rely on rising addresses. */
@@ -500,6 +571,12 @@ static long prepare_call(struct thread *self)
 	case CALL_PIN:
 		own->pinned = address_of(self->call.va);
 		return own->ring ? 0 : open_ring(own);
+	case CALL_GUEST_LDG:
+	case CALL_GUEST_STG:
+	case CALL_GUEST_STORE:
+	case CALL_GUEST_PEEK:
+	case CALL_GUEST_POKE:
+		return prepare_guest(self->process, self->call.log);
 	case CALL_PTRACE_PEEK:
 	case CALL_PTRACE_POKE:
 		/* The tracee shares our memory. */
@@ -610,6 +687,9 @@ static long make_call(struct thread *self)
 		return status(do_inspect(call, pointer, size));
 	case CALL_RECLAIM:
 		return do_reclaim(size, call->wait * MICROSECOND);
+	case CALL_KSWAPD:
+	case CALL_DIRECT_RECLAIM:
+		return do_pressure(call);
 	case CALL_SWAPOFF:
 		return switch_swap(call->swap);
 	case CALL_THP:

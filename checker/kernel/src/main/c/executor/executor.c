@@ -12,6 +12,8 @@
 
 #include "state.h"
 
+#include "kvm.h"
+
 #include "access.h"
 
 #include "system.h"

@@ -9,6 +9,8 @@
 
 enum {
 	STACK_SIZE = 15 * 1024,
+	/* A whole page of any size. */
+	FIRMWARE_SIZE = 1 << 16,
 	ORDERS = 16
 };
 
@@ -53,10 +55,22 @@ struct process {
 		u8 *queues;
 		struct submission *submission;
 		struct ring_layout layout;
+		struct guest {
+			int vm, vcpu;
+			/* Of its creation. */
+			int error;
+			/* -1 while it has no slot for the range under test. */
+			int logging;
+			/* Its place in the firmware. */
+			u64 mailbox;
+			const volatile struct guest_exit *exit;
+		} guest;
 	} own;
 };
 
 static struct shared {
+	/* The code, page table and mailboxes of the KVM guests. */
+	u8 firmware[FIRMWARE_SIZE];
 	struct process processes[PROCESSES];
 	struct thread init;
 	struct request request;
@@ -90,6 +104,7 @@ static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
 static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd, page_flags_fd, page_count_fd;
+static int kvm_fd;
 static u64 device_address;
 /* A mapping of source_fd, which holds each value of a granule, and from the second page on the
  * source of UFFDIO_COPY. */
@@ -155,4 +170,11 @@ static struct granule granule_of(u8 value)
 	u64 word = value * (~0UL / 0xff);
 
 	return (struct granule){ value % 8 == 6 ? 0 : word, value % 8 == 5 ? 0 : word };
+}
+
+/* What a call adds to its data or tag in a granule of its n-th page. */
+static int varied(const struct call *call, int page, int granule)
+{
+	return (call->vary ? page : 0) +
+	       (call->vary == ARG_VARY_BY_GRANULE ? granule + granule / TAGS : 0);
 }

@@ -512,6 +512,8 @@ static void prepare_system(void)
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
+	write_firmware();
+	kvm_fd = open("/dev/kvm", O_RDWR);
 	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
 	page_flags_fd = open("/proc/kpageflags", O_RDONLY);
 	page_count_fd = open("/proc/kpagecount", O_RDONLY);

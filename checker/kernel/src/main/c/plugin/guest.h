@@ -16,6 +16,7 @@ enum {
 	TTBR1,
 	TCR,
 	TPIDR,
+	SP_EL0,
 	MMFR2,
 	REGISTERS
 };
@@ -25,6 +26,7 @@ enum {
 	PTE_READ_ONLY = 1 << 7
 };
 
+#define WFI 0xd503207f
 #define PTE_DBM (1UL << 51)
 #define ADDRESS_MASK ((1UL << 48) - 1)
 
@@ -40,6 +42,9 @@ static inline int is_tlbi(u32 instruction)
 }
 
 void emit(int type, int index, const void *payload, int size);
+
+/* The instructions since the latest call began, up to the end of the block that is running. */
+u64 call_time(void);
 
 /* Of the CPU whose callback is running. */
 u64 read_register(int which);

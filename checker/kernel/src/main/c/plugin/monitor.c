@@ -14,6 +14,7 @@
 #include "monitor.h"
 #include "qemu.h"
 #include "snapshot.h"
+#include "state.h"
 
 enum {
 	MAX_CPUS = 8,
@@ -319,6 +320,24 @@ static int is_empty(const struct table *table)
 	return 1;
 }
 
+/* For a table that has got a second link, as in mremap, and has now lost its first. */
+static void report_unlinked(const struct table *table, u64 index, u64 link)
+{
+	const struct table *moved = table_at(output_of(link));
+	struct table old = { .va = va_of(table, index),
+		             .shift = table->shift - (page_bits - 3),
+		             .root = table->root };
+
+	for (u64 i = 0; moved && moved->shift == old.shift && i < moved->entries; i++) {
+		u64 entry = copy_of(moved)[i];
+
+		if (entry & PTE_VALID)
+			report_store(&old, i, entry, 0, 1);
+		if (is_link(&old, entry))
+			report_unlinked(&old, i, entry);
+	}
+}
+
 static int is_clean(u64 descriptor)
 {
 	return descriptor & PTE_VALID && descriptor & PTE_DBM && descriptor & PTE_READ_ONLY;
@@ -343,6 +362,8 @@ static void change(u64 address, u64 now, int atomic)
 	child = below(table, index, was);
 	if (child)
 		drop(child, 1);
+	else if (is_link(table, was))
+		report_unlinked(table, index, was);
 	follow_link(table, index, 1);
 	/* The address space has ended, and its root will be freed. */
 	if (!now && table == &state->tables[table->root] && is_empty(table))
@@ -374,6 +395,11 @@ static int may_be_table(u64 va)
 		*entry = key | unit;
 	}
 	return first_in_unit[unit];
+}
+
+int monitor_is_table(u64 va)
+{
+	return page_bits && may_be_table(va);
 }
 
 static int starts_page(u64 va)
@@ -482,6 +508,20 @@ static void on_fill(unsigned int cpu, void *data)
 		report_fill(EVENT_TAG_FILL, address, writes_all_tags(word));
 }
 
+/* Its arguments are a struct page and an order. */
+static void on_allocator(unsigned int cpu, void *data)
+{
+	struct event event;
+
+	if (!page_bits)
+		return;
+	begin_at(data);
+	event = located(EVENT_RECYCLE);
+	event.address = state_frame_of(read_register(X0), page_bits) << page_bits;
+	event.now = (u32)read_register(X0 + 1);
+	record(&event);
+}
+
 static void on_tlbi(unsigned int cpu, void *data)
 {
 	struct event event;
@@ -568,7 +608,7 @@ static cpu_callback *callback_for(u32 word)
 		return on_dsb;
 	if ((word & 0xffffffc0) == 0xd5182000)
 		return on_ttbr;
-	if (word == 0xd503207f)
+	if (word == WFI)
 		return on_wfi;
 	if (word == 0xd69f03e0)
 		return on_eret;
@@ -598,6 +638,9 @@ void monitor_instrument(void *instruction, u64 pc, u32 word)
 	if (callback)
 		qemu_plugin_register_vcpu_insn_exec_cb(instruction, callback, READS_REGISTERS,
 		                                       (void *)(pc << 32 | word));
+	if (state_is_allocator_hook(pc))
+		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_allocator, READS_REGISTERS,
+		                                       (void *)(pc << 32));
 	/* Only accesses of 64 bits or more matter, and none to the stack. */
 	if (base == ZERO_REGISTER || base == FP)
 		return;

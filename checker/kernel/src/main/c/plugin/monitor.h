@@ -15,4 +15,7 @@ const struct tables *kernel_tables(void);
 /* Sends the events since the last such message. */
 void monitor_emit(int call);
 
+/* Whether a kernel address is in the page table of a process. */
+int monitor_is_table(u64 va);
+
 #pragma GCC visibility pop

@@ -17,6 +17,7 @@
 
 #include "protocol.h"
 
+#include "footprint.h"
 #include "guest.h"
 #include "monitor.h"
 #include "qemu.h"
@@ -37,7 +38,7 @@ enum {
 	POINTS_PER_CONTEXT = 2
 };
 
-#define HVC 0xd4000002
+#define SMC 0xd4000003
 #define PSCI_SYSTEM_RESET 0x84000009
 
 struct counters {
@@ -74,7 +75,7 @@ static u8 marks[TEXT_INSTRUCTIONS / 8];
 /* The last stays empty. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
-static int monitoring;
+static int monitoring, footprints;
 /* What this QEMU lacks for snapshots, or NULL. */
 static const char *lacking;
 /* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
@@ -106,9 +107,10 @@ static void receive(void *to, size_t size)
 
 static void find_registers(void)
 {
-	static const char *const names[] = { "pc",       "sp",        "cpsr",
-		                             "SPSR_EL1", "TTBR0_EL1", "TTBR1_EL1",
-		                             "TCR_EL1",  "TPIDR_EL1", "ID_AA64MMFR2_EL1" };
+	static const char *const names[] = {
+		"pc",        "sp",      "cpsr",      "SPSR_EL1", "TTBR0_EL1",
+		"TTBR1_EL1", "TCR_EL1", "TPIDR_EL1", "SP_EL0",   "ID_AA64MMFR2_EL1"
+	};
 	struct array *all = qemu_plugin_get_registers();
 	u64 found = 0;
 
@@ -293,6 +295,11 @@ static void emit_coverage(int call)
 	emit(MESSAGE_COVERAGE, call, fresh, count * sizeof(*fresh));
 }
 
+u64 call_time(void)
+{
+	return work + counters->instructions - cost_before.instructions;
+}
+
 /* In a race only the call that began last has a cost. */
 static void emit_cost(int call)
 {
@@ -307,6 +314,7 @@ static void emit_cost(int call)
 /* Ends the answer to a request with a message of this type. */
 static void finish_request(int type, const void *payload, int size)
 {
+	footprint_emit(begun_call);
 	emit_coverage(NO_CALL);
 	monitor_emit(NO_CALL);
 	for (u32 i = 0; i < reached_count; i++)
@@ -367,13 +375,16 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		emit_page_tables(tables, message);
 		break;
 	case MESSAGE_BEGIN:
-		if (!calls[0].hugetlb)
+		if (!footprints && cpus == 1 && !calls[0].hugetlb)
 			state_before_call(message->index, tables, &message->range);
+		footprint_emit(begun_call);
 		begun_call = message->index;
 		cost_before = cost;
 		cost_before.instructions = work;
 		if (!request.profile)
 			break;
+		if (footprints)
+			footprint_begin();
 		profiled_call = message->index;
 		counters->points_left = MAX_POINTS;
 		memset(visits, 0, sizeof(visits));
@@ -385,6 +396,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		if (message->size <= sizeof(message->text))
 			emit(message->type, message->index, message->text, message->size);
 		if (message->type == MESSAGE_RESULT) {
+			footprint_emit(begun_call);
 			emit_cost(message->index);
 			emit_coverage(message->index);
 			monitor_emit(message->index);
@@ -665,9 +677,12 @@ static void on_translate(void *block, void *unused)
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, on_marked_branch, READS_REGISTERS,
 				(void *)((u64)word << 32 | (record->first + i)));
+		if (record && footprints)
+			footprint_instrument(instruction, address + i * sizeof(word), word,
+			                     count - i);
 		if (record && monitoring)
 			monitor_instrument(instruction, address + i * sizeof(word), word);
-		if (word == (record ? HVC : HYPERCALL))
+		if (word == (record ? SMC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,
 				READS_REGISTERS, (void *)(u64)(count - i));
@@ -728,7 +743,8 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	receive(settings, size);
 	cpus = machine->cpus;
 	monitoring = argc;
-	if (argc && cpus == 1)
+	footprints = argc == 2;
+	if (argc)
 		state_prepare(argv[0]);
 	lacking = snapshot_prepare();
 	if (lacking)

@@ -450,3 +450,43 @@ void state_forget(void)
 	first_call = NO_CALL;
 	address_count = frame_count = slot_count = mapping_count = 0;
 }
+
+int state_is_allocator_hook(u64 address)
+{
+	return address == L(__PAGE_TABLE_CHECK_ZERO) && L(PAGE_BYTES);
+}
+
+u64 state_frame_of(u64 page, int page_bits)
+{
+	kernel = *kernel_tables();
+	return (page - L(VMEMMAP)) / L(PAGE_BYTES) + ((long)word(L(MEMSTART_ADDR)) >> page_bits);
+}
+
+enum context state_context(void)
+{
+	static u64 task;
+	static const int *count;
+	u64 current = read_register(SP_EL0);
+
+	if (current != task) {
+		task = current;
+		count = physical(translate(kernel_tables(), task + L(PREEMPT_COUNT), 0));
+	}
+	/* The entry code runs before the kernel has a current task. */
+	if (!count || !(task >> 63) || *count & L(INTERRUPT_MASK))
+		return IN_INTERRUPT;
+	return *count ? ATOMIC_CONTEXT : PREEMPTIBLE;
+}
+
+int state_is_private(u64 address)
+{
+	static u64 per_cpu, size;
+
+	if (!per_cpu) {
+		kernel = *kernel_tables();
+		per_cpu = L(__PER_CPU_START) + read_register(TPIDR);
+		size = counter(L(PCPU_UNIT_SIZE));
+	}
+	return address - per_cpu < size || address - read_register(SP_EL0) < L(TASK_BYTES) ||
+	       (address ^ (read_register(SP) - 1)) < L(STACK_BYTES);
+}

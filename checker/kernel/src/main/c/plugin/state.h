@@ -15,4 +15,21 @@ void state_after_step(void);
 /* For a step that does not end. */
 void state_forget(void);
 
+/* Whether every allocation and free of pages calls the function at this address. */
+int state_is_allocator_hook(u64 address);
+
+u64 state_frame_of(u64 page, int page_bits);
+
+enum context {
+	PREEMPTIBLE,
+	ATOMIC_CONTEXT,
+	IN_INTERRUPT
+};
+
+/* Of the kernel code that is running, by its preempt_count. */
+enum context state_context(void);
+
+/* Whether no other thread has a use for this address: the stack, the task or per-CPU data. */
+int state_is_private(u64 address);
+
 #pragma GCC visibility pop

@@ -8,6 +8,7 @@ package dev.pagetwin.spec.monitor;
  * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
  * @param dirty whether a write needs no update of the entry
  * @param young the access flag
+ * @param special Linux's {@code PTE_SPECIAL}, which the zero page has
  * @param attributes the other bits of its memory type, shareability and scope
  */
 public record Descriptor(
@@ -20,11 +21,12 @@ public record Descriptor(
         boolean writable,
         boolean dirty,
         boolean young,
+        boolean special,
         int attributes) {
 
     /** An entry that points to the table in this frame. */
     public static Descriptor ofTable(long frame) {
-        return new Descriptor(frame, true, false, false, false, false, false, false, false, 0);
+        return new Descriptor(frame, true, false, false, false, false, false, false, false, false, 0);
     }
 
     /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
@@ -53,6 +55,7 @@ public record Descriptor(
     }
 
     Descriptor old() {
-        return new Descriptor(frame, table, contiguous, tagged, user, executable, writable, dirty, false, attributes);
+        return new Descriptor(
+                frame, table, contiguous, tagged, user, executable, writable, dirty, false, special, attributes);
     }
 }

@@ -16,7 +16,12 @@ public enum Exemption {
     LAZY_FREE,
     /**
      * An address space that is being torn down frees its frames without a flush, since its ASID is not reused before all
-     * TLBs are flushed. Source: arm64's {@code tlb_flush} with {@code fullmm}.
+     * TLBs are flushed. Nothing can make its PTEs dirty either. Source: arm64's {@code tlb_flush} with {@code fullmm}.
      */
-    DEAD_ASID
+    DEAD_ASID,
+    /**
+     * The zero page gets its tags at boot, without {@code PG_mte_tagged}. So KVM clears them again when a guest first
+     * reads it. Source: {@code sanitise_mte_tags}.
+     */
+    ZERO_PAGE
 }

@@ -72,6 +72,9 @@ public sealed interface MmuEvent {
     /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */
     record Filled(long frame, long thread) implements MmuEvent {}
 
+    /** Frames went to or came from the page allocator. Only software knows of that. */
+    record Recycled(long frame, long frames) implements MmuEvent {}
+
     /** Tags of a frame were written; {@code all} if by the instructions that initialise or restore whole pages. */
     record TagsFilled(long frame, boolean all, long thread) implements MmuEvent {}
 }

@@ -10,7 +10,8 @@ public enum MmuRule {
      */
     NO_STALE_TRANSLATION("NoStaleTranslation", "After a step, every translation that a TLB may hold matches the PTE."),
     /** Otherwise a process reaches the frame's next owner, or a walker reads data as descriptors. */
-    NO_REUSE_BEFORE_FLUSH("NoReuseBeforeFlush", "A frame or page table is reused only when no TLB can reach it."),
+    NO_REUSE_BEFORE_FLUSH(
+            "NoReuseBeforeFlush", "A frame or page table is freed or reused only when no TLB can reach it."),
     /** Hardware may make it dirty between the kernel's load and its store. */
     NO_LOST_DIRTY_BIT("NoLostDirtyBit", "A clean PTE that hardware may make dirty is changed only atomically."),
     /** Otherwise another thread sees the tags of the frame's last owner, or loses those that it stores. */

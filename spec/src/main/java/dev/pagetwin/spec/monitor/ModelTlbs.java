@@ -67,6 +67,7 @@ final class ModelTlbs {
                         pte.writable(),
                         pte.writes(),
                         true,
+                        false,
                         0);
     }
 }

@@ -89,11 +89,11 @@ final class StaleTranslation {
                 || !held.table() && held.frame() - store.entry().page() == made.frame() - entry.page();
     }
 
-    /** Whether it leads to a frame that the page table has given up. */
-    boolean aloneReaches(long frame) {
+    /** Whether it leads to one of these frames, which the page table has given up. */
+    boolean aloneReaches(long first, long count) {
         Descriptor now = store.now();
         long frames = held.table() ? 1 : store.entry().pages();
-        return held.frame() <= frame && frame < held.frame() + frames && (now == null || !now.mapsLike(held));
+        return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
     }
 
     Breach breach(MmuRule rule, MmuEvent tooEarly) {

@@ -6,6 +6,7 @@ import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
 import java.util.HashMap;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * {@link MmuRule#TAGS_BEFORE_MAPPING}. Hardware cannot tell a new page from an old one that is cleared, so only what one
@@ -36,7 +37,7 @@ final class TagExposure {
             newTags.put(tags.frame(), tags);
             newData.remove(tags.frame());
             Stored early = exposed.remove(tags.frame());
-            if (early != null && tags.all() && early.thread() == tags.thread()) {
+            if (early != null && tags.all() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
                 checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
             }
         } else if (event instanceof Returned back) {
@@ -44,6 +45,10 @@ final class TagExposure {
             newTags.values().removeIf(tags -> tags.thread() == back.thread());
             exposed.values().removeIf(store -> store.thread() == back.thread());
         }
+    }
+
+    private boolean isZeroPage(@Nullable Descriptor pte) {
+        return pte != null && pte.special() && !pte.writable() && checks.exempts(Exemption.ZERO_PAGE);
     }
 
     private void store(Stored store) {

@@ -29,7 +29,7 @@ final class Tlb {
     private final Set<Long> userThreads = new HashSet<>();
 
     /** These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
-    private final List<Breach> reuses = new ArrayList<>();
+    private final List<Breach> ifAlive = new ArrayList<>();
 
     Tlb(MmuChecks checks, int bbmLevel) {
         this.checks = checks;
@@ -41,11 +41,13 @@ final class Tlb {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
             stale.forEach(one -> one.invalidate(tlbi));
-            reuses.removeIf(reuse -> tlbi.names(reuse.store().entry()) && checks.add(reuse));
+            ifAlive.removeIf(breach -> tlbi.names(breach.store().entry()) && checks.add(breach));
         } else if (event instanceof Barrier dsb) {
             stale.removeIf(one -> one.await(dsb));
         } else if (event instanceof Filled fill) {
-            fill(fill);
+            reuse(fill, fill.frame(), 1);
+        } else if (event instanceof MmuEvent.Recycled pages) {
+            reuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof Returned back) {
             leaveKernel(back);
         } else if (event instanceof MmuEvent.Idle idle) {
@@ -60,9 +62,11 @@ final class Tlb {
             boolean safe = store.atomic()
                     || now != null && now.dirty()
                     || now != null && was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE);
-            checks.expect(
-                    MmuRule.NO_LOST_DIRTY_BIT,
-                    safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null));
+            Breach breach = safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null);
+            checks.expect(MmuRule.NO_LOST_DIRTY_BIT, now == null ? null : breach);
+            if (breach != null && now == null) {
+                ifAlive.add(breach);
+            }
         }
         if (was != null && !standsFor(was, now)) {
             stale.add(new StaleTranslation(store, was));
@@ -96,17 +100,17 @@ final class Tlb {
         return null;
     }
 
-    private void fill(Filled fill) {
+    private void reuse(MmuEvent event, long frame, long frames) {
         checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
         for (StaleTranslation one : stale) {
-            if (one.aloneReaches(fill.frame())) {
-                reuses.add(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, fill));
+            if (one.aloneReaches(frame, frames)) {
+                ifAlive.add(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
             }
         }
     }
 
     private void leaveKernel(Returned back) {
-        reuses.removeIf(reuse -> reuse.store().entry().asid() == back.asid() && checks.add(reuse));
+        ifAlive.removeIf(breach -> breach.store().entry().asid() == back.asid() && checks.add(breach));
         userThreads.add(back.thread());
         // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
         stale.removeIf(one -> one.idle != null
@@ -122,9 +126,9 @@ final class Tlb {
 
     /** After the last event. */
     void end() {
-        for (Breach reuse : reuses) {
+        for (Breach breach : ifAlive) {
             if (!checks.exempts(Exemption.DEAD_ASID)) {
-                checks.add(reuse);
+                checks.add(breach);
             }
         }
     }

@@ -31,6 +31,7 @@ public enum Arg {
     /** The registration ends the mode for write protection, which some kernels refuse. */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
+    LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     WALK(
@@ -78,12 +79,14 @@ public enum Arg {
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
     /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),
+    /** Any call: it must return this error, and change nothing. See {@link Errors}. */
+    ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000);
 
     /** Every call but the setup takes these. */
-    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, RACE, KILL, DELAY);
+    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY);
 
     private final String meaning;
     private final int min;

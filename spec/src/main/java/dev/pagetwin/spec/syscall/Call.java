@@ -96,6 +96,10 @@ public final class Call {
         return call;
     }
 
+    Rule rule() {
+        return has(Arg.ERROR) ? Errors.RULE : type.rule();
+    }
+
     public int mm() {
         return get(Arg.MM);
     }

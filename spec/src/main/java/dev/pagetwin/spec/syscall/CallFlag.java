@@ -11,6 +11,8 @@ enum CallFlag {
     TEARS,
     /** A pipe or dma-buf holds the page itself, so it shows what is written after the page has left the file. */
     HOLDS_PAGE,
+    /** The access goes through the process's KVM guest, which has one vCPU. */
+    BY_GUEST,
 
     // What the executor can run: see Limits.
     /** Even an unchecked program makes it only where it is defined. */
@@ -25,9 +27,11 @@ enum CallFlag {
     USES_RING,
     USES_PIPE,
     USES_KSMD,
+    USES_WATERMARKS,
     GROWS_FILE,
     NEEDS_FILE_SIZE;
 
     /** Two calls that have one of these in common cannot race. */
-    static final List<CallFlag> EXCLUSIVE = List.of(USES_RING, USES_PIPE, USES_KSMD, GROWS_FILE, NEEDS_FILE_SIZE);
+    static final List<CallFlag> EXCLUSIVE =
+            List.of(BY_GUEST, USES_RING, USES_PIPE, USES_KSMD, USES_WATERMARKS, GROWS_FILE, NEEDS_FILE_SIZE);
 }

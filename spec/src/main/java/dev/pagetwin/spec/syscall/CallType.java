@@ -33,6 +33,12 @@ public enum CallType {
     DMA("dma va granule data", Pins.DMA, CallFlag.ALWAYS_CHECKED, CallFlag.USES_RING, CallFlag.TEARS),
     UNPIN("unpin", Pins.UNPIN, CallFlag.USES_RING),
 
+    GUEST_LDG("guest.ldg va len granule log", Guests.LDG, CallFlag.BY_GUEST),
+    GUEST_STG("guest.stg va len granule tag vary log", Guests.WRITE, CallFlag.BY_GUEST),
+    GUEST_STORE("guest.store va len granule data vary log", Guests.WRITE, CallFlag.BY_GUEST),
+    GUEST_PEEK("guest.peek va granule log", Guests.LDG, CallFlag.BY_GUEST),
+    GUEST_POKE("guest.poke va granule tag", Guests.WRITE, CallFlag.BY_GUEST, CallFlag.NO_RACE),
+
     MMAP(
             "mmap va len prot mte map off populate noreserve growsdown device wide beyond",
             Mappings.MMAP,
@@ -102,6 +108,8 @@ public enum CallType {
     FALLOCATE("fallocate off len", Rule.INVISIBLE),
     FILE_SYNC("file.sync", Rule.INVISIBLE),
     RECLAIM("reclaim len wait", Rule.INVISIBLE),
+    KSWAPD("kswapd wait", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),
+    DIRECT_RECLAIM("direct-reclaim", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),
     SWAPOFF("swapoff swap", Rule.INVISIBLE, CallFlag.NOT_REENTRANT),
     THP("thp order smaller", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     ZSWAP("zswap zswap", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
@@ -167,6 +175,11 @@ public enum CallType {
     /** Whether the call is a memory access, whose result tells when it took effect. */
     public boolean access() {
         return rule.effect() == Rule.NO_EFFECT && (this == READ || takes(Arg.GRANULE));
+    }
+
+    /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */
+    public boolean byGuest() {
+        return has(CallFlag.BY_GUEST);
     }
 
     boolean has(CallFlag flag) {

@@ -45,6 +45,10 @@ public final class Limits {
         if (!consistent(memory.setup()) || first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
             return false;
         }
+        // Another call could take away the reason for an error.
+        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(call -> call.has(Arg.ERROR))) {
+            return false;
+        }
         return step.calls().stream()
                 .skip(1)
                 .allMatch(call -> call.mm() == step.calls().get(1).mm()

@@ -78,7 +78,7 @@ public final class Memory {
 
     /** Whether the specification says what this call does in this state. It depends only on the VMAs. */
     public boolean defines(Call call) {
-        Rule rule = call.type().rule();
+        Rule rule = call.rule();
         return Limits.fits(this, call)
                 && rule.precondition().test(this, call)
                 && rule.limit().test(this, call);

@@ -67,7 +67,7 @@ public record Oracle(List<Memory> states) {
                 Observation one = new Observation(
                         seen.get(index).result(), seen.get(index).pages(), mayFail(memory, step, call));
                 try {
-                    memory = call.type().rule().judge().apply(memory, call, one);
+                    memory = call.rule().judge().apply(memory, call, one);
                 } catch (Violation violation) {
                     throw violation.inCall(index);
                 }

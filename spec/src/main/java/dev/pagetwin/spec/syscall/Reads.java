@@ -52,7 +52,9 @@ final class Reads {
         Set<Content> possible = memory.contents(at.mm(), at.va());
         Set<Content> matching = possible;
         for (Field field : fields) {
-            if (field == Field.TAG && !memory.page(at).vma().has(Flag.MTE)) {
+            if (field == Field.TAG
+                    && !memory.page(at).vma().has(Flag.MTE)
+                    && !call.type().byGuest()) {
                 // Without PROT_MTE every tag reads as 0, whatever the page has.
                 matching(Set.of(Content.ZERO), call, i, field, seen);
             } else {

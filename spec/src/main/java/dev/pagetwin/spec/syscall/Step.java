@@ -53,9 +53,7 @@ public record Step(List<Call> calls) {
     }
 
     static Memory effect(Memory memory, Call call) {
-        return (call.has(Arg.KILL) ? Processes.EXIT : call.type().rule())
-                .effect()
-                .apply(memory, call);
+        return (call.has(Arg.KILL) ? Processes.EXIT : call.rule()).effect().apply(memory, call);
     }
 
     /** The orders in which the calls may take effect, as indexes. */

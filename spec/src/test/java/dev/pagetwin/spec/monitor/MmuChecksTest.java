@@ -43,6 +43,7 @@ class MmuChecksTest {
                 bits.contains("dirty") || bits.contains("clean"),
                 bits.contains("dirty"),
                 !bits.contains("old"),
+                bits.contains("special"),
                 0);
     }
 
@@ -117,6 +118,35 @@ class MmuChecksTest {
         Invalidated whole = new Invalidated(7, 0, Long.MAX_VALUE, ANY, false, false, 0);
         assertThat(broken(CLEAR, fill, STORES, FLUSH, FULL)).containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
         assertThat(broken(CLEAR, fill, STORES, whole, FULL)).isEmpty();
+    }
+
+    @Test
+    void aFrameMayNotBeFreedBeforeItsFlush() {
+        assertThat(broken(CLEAR, new MmuEvent.Recycled(1020, 8), STORES, FLUSH, FULL))
+                .containsExactly(MmuRule.NO_REUSE_BEFORE_FLUSH);
+        assertThat(broken(CLEAR, new MmuEvent.Recycled(1020, 4), STORES, FLUSH, FULL))
+                .isEmpty();
+        assertThat(broken(CLEAR, STORES, FLUSH, FULL, new MmuEvent.Recycled(1024, 1)))
+                .isEmpty();
+    }
+
+    @Test
+    void onlyADyingProcessMayClearACleanPteWithAPlainStore() {
+        Stored plain = new Stored(PTE, page(1024, "clean"), null, false, 1, THREAD);
+        needs(Exemption.DEAD_ASID, MmuRule.NO_LOST_DIRTY_BIT, plain);
+        assertThat(broken(plain, STORES, FLUSH, FULL)).containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
+    }
+
+    @Test
+    void onlyTheZeroPageMayHaveItsTagsClearedOnceItIsMapped() {
+        MmuEvent cleared = new MmuEvent.TagsFilled(1024, true, THREAD);
+        needs(
+                Exemption.ZERO_PAGE,
+                MmuRule.TAGS_BEFORE_MAPPING,
+                store(PTE, null, page(1024, "tagged special")),
+                cleared);
+        assertThat(broken(store(PTE, null, page(1024, "tagged")), cleared))
+                .containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
     }
 
     @Test
@@ -206,7 +236,8 @@ class MmuChecksTest {
     @Test
     void aCleanPteIsChangedAtomically() {
         Descriptor clean = page(1024, "clean");
-        assertThat(broken(new Stored(PTE, clean, null, false, 1, THREAD))).containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
+        assertThat(broken(new Stored(PTE, clean, page(1024, ""), false, 1, THREAD)))
+                .containsExactly(MmuRule.NO_LOST_DIRTY_BIT);
         assertThat(broken(store(PTE, clean, null))).isEmpty();
         assertThat(broken(new Stored(PTE, clean, DIRTY, false, 1, THREAD))).isEmpty();
         assertThat(broken(new Stored(PTE, page(1024, ""), null, false, 1, THREAD)))

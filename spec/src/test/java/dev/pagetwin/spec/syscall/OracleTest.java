@@ -42,6 +42,24 @@ class OracleTest {
             mem.read | data 5 | ERROR | WRONG_FAULT
             mprotect prot=ro; ptrace.poke tag=7; ptrace.peek | tag 7 | tag 3 | WRONG_TAGS
             pin; dma data=7; unpin; load | data 7 | data 5 | WRONG_DATA
+            guest.stg va=2 tag=7; guest.ldg va=2 | tag 7 | tag 0 | LOST_TAGS
+            guest.stg va=2 tag=7; ldg va=2 | tag 0 | tag 7 | WRONG_TAGS
+            guest.stg va=2 tag=7; mprotect va=2 mte=yes; ldg va=2 | tag 7 | tag 0 | LOST_TAGS
+            guest.poke tag=7; fork child=B; guest.peek mm=B | tag 7 | tag 3 | WRONG_TAGS
+            guest.store data=7; load | data 7 | data 5 | WRONG_DATA
+            guest.store data=7 log=yes | ok | ERROR | WRONG_FAULT
+            mprotect prot=ro; guest.stg tag=7 | ERROR | ok | WRONG_FAULT
+            mprotect va=3 error=ENOMEM | returns -12 | ok | WRONG_RESULT
+            mlock va=3 error=ENOMEM | returns -12 | ok | WRONG_RESULT
+            mremap to=0 grow=1 error=ENOMEM | returns -12 | ok | WRONG_RESULT
+            munmap; mremap to=0 grow=1 error=EFAULT | returns -14 | returns -12 | WRONG_RESULT
+            mlock; madvise.dontneed error=EINVAL: returns -22; load | data 5 | data 0 | LOST_DATA
+            madvise.free va=1 error=EINVAL | returns -22 | ok | WRONG_RESULT
+            madvise.wipeonfork va=1 error=EINVAL | returns -22 | ok | WRONG_RESULT
+            mlock; madvise.guard-install error=EINVAL | returns -22 | ok | WRONG_RESULT
+            madvise.remove error=EINVAL | returns -22 | ok | WRONG_RESULT
+            mmap map=private; madvise.remove error=EACCES | returns -13 | returns -22 | WRONG_RESULT
+            uffd.register mode=minor error=EINVAL | returns -22 | ok | WRONG_RESULT
             mmap | ok | returns -12 | WRONG_RESULT
             mmap; load | data 0 | data 5 | WRONG_DATA
             mmap map=private; store data=7; file.read | data 6 | data 7 | WRONG_DATA

@@ -59,6 +59,8 @@ public record CallRow(
         UNOBSERVABLE,
         /** It works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
         MACHINE_WIDE,
+        /** Which pages it takes depends on that too, so nothing that follows it is compared with the base. */
+        NOT_COMPARED,
         READS_DATA,
         READS_TAGS
     }
@@ -78,6 +80,8 @@ public record CallRow(
         /** It stores few different values, so that KSM can merge. */
         FEW_VALUES,
         RACES,
+        /** Its processes have KVM guests. {@link #of} leaves this to its caller. */
+        GUEST,
         WIDE;
 
         /** Those that hold in a program with this setup and these properties. */
@@ -97,6 +101,7 @@ public record CallRow(
                 case FEW_VALUES -> fewValues;
                 case RACES -> races;
                 case WIDE -> wide;
+                case GUEST -> false;
             });
             return conditions;
         }

@@ -41,6 +41,9 @@ public final class AimedSearch {
     private static final int DEEPER = 20;
     private static final int COMPARISON = 50;
 
+    /** In percent of the budget, and on top of it: with less, the other stages miss behaviour changes. */
+    private static final int RACES = 30;
+
     /** Entering a state costs as much as a few calls. */
     private static final int CALLS_PER_VISIT = 8;
 
@@ -96,12 +99,24 @@ public final class AimedSearch {
      */
     public Exploration search(List<Root> roots, Engine ofBase, Predicate<List<Program>> interlude) {
         graph.start(roots, Checks.JUDGE);
+        List<Level> levels;
+        try (Races races = new Races(kernels, graph)) {
+            levels = levels(ofBase, interlude, races);
+        }
+        if (kernels.compared()) {
+            compare();
+        }
+        return graph.finish(levels, left);
+    }
+
+    private List<Level> levels(Engine ofBase, Predicate<List<Program>> interlude, Races races) {
         monitor.stage(0.2);
         List<Level> levels = new ArrayList<>();
         Sweep first = new Sweep(graph.states(), state -> calls(state, any -> true), 8 * CALLS_PER_VISIT, aim);
         levels.add(run(1, first, Plan.UNCOUNTED * plan.budget(), true));
         monitor.stage(0.03);
         left = plan.budget() - graph.checkLeaks(plan.budget() * FIRST_LEAKS / 100);
+        race(races, 3);
         if (!graph.ended() && !interlude.test(waysIntoPatch())) {
             graph.end();
         }
@@ -116,15 +131,20 @@ public final class AimedSearch {
         }
         List<State> second = graph.roots().stream().anyMatch(aim::hits) ? map.at(1) : List.of();
         levels.add(stage(2, second, SECOND_LEVEL, state -> calls(state, aim::hits)));
+        race(races, 2);
         List<State> last =
                 map.at(2).stream().filter(state -> aim.hits(state.root())).toList();
         levels.add(stage(3, last, THIRD_LEVEL, state -> calls(state, call -> aim.hits(state.root(), call))));
         deepen(map);
-        if (kernels.compared()) {
-            compare();
-        }
+        race(races, 1);
         // Without the whole map, no level after the first can be called complete.
-        return graph.finish(map.complete() ? levels : levels.subList(0, 1), left);
+        return map.complete() ? levels : levels.subList(0, 1);
+    }
+
+    /** The rounds that are to come share what is left for races. */
+    private void race(Races races, int rounds) {
+        monitor.stage(0.1);
+        races.round((plan.budget() * RACES / 100 - races.work()) / rounds);
     }
 
     private List<Program> waysIntoPatch() {
@@ -238,7 +258,7 @@ public final class AimedSearch {
         long all = budget + plan.comparisons();
         List<Transition> order = Novelty.order(
                 graph.transitions().stream()
-                        .filter(one -> one.result() == Transition.Result.PASSED)
+                        .filter(one -> one.result() == Transition.Result.PASSED && Expander.comparable(one.program()))
                         .filter(one -> one.ranPatch()
                                 || !kernels.marked()
                                 || one.from().depth() < 0)

@@ -9,6 +9,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errors;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
@@ -32,7 +33,7 @@ final class Alphabet {
     /** A call with more variants makes only its plain one on parts of a folio. */
     private static final int FEW_VARIANTS = 4;
 
-    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.KILL, Arg.VARY);
+    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY);
 
     private final Capabilities kernel;
     private final Root root;
@@ -93,7 +94,8 @@ final class Alphabet {
                     boolean everyPart = variants.size() <= FEW_VARIANTS || variant.equals(variants.get(0));
                     Stream.of(Part.values())
                             .filter(part -> everyPart || part == Part.WHOLE)
-                            .forEach(part -> calls.addAll(destinations(placed(variant, part))));
+                            .forEach(part -> destinations(placed(variant, part))
+                                    .forEach(call -> calls.add(Errors.expecting(memory, call))));
                 }
             }
         }
@@ -119,6 +121,9 @@ final class Alphabet {
     private boolean applies(CallRow row, int mm) {
         CallType type = row.type();
         Set<Condition> conditions = Condition.of(root.setup(), kernel.pmdOrder(), usesFile(), true, false, false);
+        if (root.hasGuest()) {
+            conditions.add(Condition.GUEST);
+        }
         boolean drawn = row.weight().in(conditions) > 0;
         conditions.add(Condition.UNCHECKED);
         boolean global = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));

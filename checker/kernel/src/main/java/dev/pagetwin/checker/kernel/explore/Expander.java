@@ -94,7 +94,7 @@ final class Expander implements AutoCloseable {
         if (job.aimed() && path == 0 && made.paused()) {
             return ended(move, path, Result.MISSED_PATCH);
         }
-        boolean compare = base != null && job.checks() == Checks.COMPARE;
+        boolean compare = base != null && job.checks() == Checks.COMPARE && comparable(made.program());
         Program whole = job.checks() == Checks.OBSERVE ? observed(from, move, false) : whole(from, move, compare);
         Outcome ours = made.paused() ? tested.resume(whole, move.open()) : made;
         Outcome theirs = base != null && (compare || ours.failure() != null)
@@ -113,6 +113,11 @@ final class Expander implements AutoCloseable {
         }
         int[] blocks = job.checks() == Checks.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
         return passed(from, move, path, blocks, ours, ofBase == null ? theirs : null);
+    }
+
+    static boolean comparable(Program program) {
+        return program.calls().stream()
+                .noneMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
     }
 
     private void fail(Outcome ours, @Nullable Outcome theirs) {

@@ -43,6 +43,12 @@ public record Exploration(
     /** The further allocations of a call are mostly a loop over its pages. */
     public static final int MAX_INJECTIONS = 24;
 
+    /** The schedules of races that were found, and those that were tried. */
+    public static final String SCHEDULES = "schedules found", TRIED = "schedules tried";
+
+    /** The prefix of the counters of those for each type of rival. */
+    public static final String RIVAL = "rival ";
+
     /** The transitions at depth 2 whose calls were not known to run the patch. */
     public static final String SAMPLED = "sample of other calls";
 

@@ -106,6 +106,13 @@ final class Graph {
         }
     }
 
+    /** Adds what has run outside of jobs. */
+    void add(Subject subject) {
+        coverage.or(subject.coverage());
+        branches.addAll(subject.branches());
+        whole.statistics().add(subject.statistics());
+    }
+
     private void put(Transition transition) {
         transitions.put(transition.key(), transition);
         if (transition.result() == Transition.Result.FAILED_PRIVATELY) {
@@ -122,7 +129,7 @@ final class Graph {
     }
 
     /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */
-    private void judge(Failed failure) {
+    void judge(Failed failure) {
         Finding theirs = failure.theirs();
         if (failure.ours().isEmpty()) {
             Stream.ofNullable(theirs).forEach(this::failsOnBase);

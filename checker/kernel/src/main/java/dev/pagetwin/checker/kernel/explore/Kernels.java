@@ -34,6 +34,11 @@ public final class Kernels {
         return !marks.isEmpty();
     }
 
+    /** Whether the memory that its calls touch can be recorded, which the choice of rivals needs. */
+    public boolean recordable() {
+        return tested.vms().recording() != null;
+    }
+
     Capabilities features() {
         return features;
     }

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * Where a search starts: one row of {@code roots.txt}.
  *
  * @param mmap maps the folio at page 0
- * @param then what follows the writes: {@code swap-out}, {@code swap-in} or nothing
+ * @param then what follows the writes: {@code guest}, {@code aged}, {@code swap-out}, {@code swap-in} or nothing. With
+ *     {@code tail-only} the folio is read first, and only its last page is written.
  * @param windows the first pages of the places where the folio can be. mremap moves it to a later one.
  */
 public record Root(String name, Call setup, Call mmap, String then, List<Integer> windows) {
@@ -68,16 +69,29 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
         return mmap.len();
     }
 
+    /** Whether a KVM guest has tagged the folio. */
+    boolean hasGuest() {
+        return then.contains("guest");
+    }
+
     /** Maps and writes the folio. Untagged pages get equal data, so that KSM can merge them. */
     public Program program() {
         List<Call> calls = new ArrayList<>(List.of(mmap));
         Range folio = new Range(0, 0, size());
-        for (Range range : written(folio)) {
+        boolean tailOnly = then.contains("tail-only");
+        calls.addAll(tailOnly ? List.of(on(CallType.LOAD, folio)) : List.of());
+        for (Range range : tailOnly ? List.of(folio.page(size() - 1)) : written(folio)) {
             Call store = on(CallType.STORE, range).with(Arg.DATA, 1 + range.va() % 2);
             calls.add(store.with(Arg.VARY, mmap.has(Arg.MTE) && range.len() > 1));
             if (mmap.has(Arg.MTE)) {
                 calls.add(on(CallType.STG, range).with(Arg.TAG, 3).with(Arg.VARY, range.len() > 1));
             }
+        }
+        if (hasGuest()) {
+            calls.add(on(CallType.GUEST_STG, folio).with(Arg.TAG, 3).with(Arg.VARY, true));
+        }
+        if (then.contains("aged")) {
+            calls.addAll(List.of(on(CallType.COLD, folio), on(CallType.LOAD, folio.page(size() - 1))));
         }
         calls.addAll(then.contains("swap-out") ? eviction(List.of(folio)) : List.of());
         calls.addAll(then.contains("swap-in") ? List.of(on(CallType.READ, folio)) : List.of());
@@ -126,6 +140,9 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
     /** The calls that send pages to swap and read them back, which shows lost dirty bits and tags. */
     List<Call> trip(Memory memory) {
         List<Call> calls = eviction(allWindows(memory));
+        if (hasGuest()) {
+            allWindows(memory).forEach(window -> calls.add(on(CallType.GUEST_LDG, window)));
+        }
         allWindows(memory).forEach(window -> samples(window).forEach(page -> calls.add(on(CallType.READ, page))));
         return calls;
     }

@@ -29,10 +29,10 @@ final class Subject implements AutoCloseable {
     private static final Call COUNTERS = Call.of(CallType.OBSERVE).with(Arg.VIEW, "system");
 
     /** What a restore and a pause cost the host, as a number of guest instructions that takes as long. */
-    private static final int REQUEST_COST = 130_000;
+    static final int REQUEST_COST = 130_000;
 
     /** The same for an average call of a random program, with its share of the leak checks. */
-    private static final int CALL_COST = 160_000;
+    static final int CALL_COST = 160_000;
 
     private final Image image;
     private final Runner runner;

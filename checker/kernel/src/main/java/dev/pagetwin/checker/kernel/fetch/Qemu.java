@@ -32,7 +32,7 @@ final class Qemu {
             Protocol.HYPERCALL,
             0x52800100 /* mov w0, 8 */,
             0x72b08000 /* movk w0, 0x8400, lsl 16 */,
-            0xd4000002 /* hvc 0 */);
+            0xd4000003 /* smc 0 */);
 
     private Qemu() {}
 

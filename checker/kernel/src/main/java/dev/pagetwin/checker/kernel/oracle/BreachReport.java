@@ -103,7 +103,9 @@ public final class BreachReport {
         } else if (shortfall != null && other != store) {
             String what = other instanceof Filled fill
                     ? "frame " + hex(fill.frame()) + " gets new data"
-                    : other instanceof MmuEvent.Idle ? "the thread sleeps" : "the thread returns to user space";
+                    : other instanceof MmuEvent.Recycled pages
+                            ? "frame " + hex(pages.frame()) + " is freed"
+                            : other instanceof MmuEvent.Idle ? "the thread sleeps" : "the thread returns to user space";
             event(other, what, text(store.now()), both(store.was(), store.now()));
         }
         return String.join("\n", lines);

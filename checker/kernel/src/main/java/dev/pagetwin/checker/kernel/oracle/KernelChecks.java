@@ -38,7 +38,7 @@ public final class KernelChecks {
                 "MigrationEntryPageIsLocked DestinationHasOneSource TagLockHasOneHolder ClearingPrecedesFlag FlagAfterTags");
         put(List.of(), "VMAs are not read", "WipeOnForkVmaIsPrivate");
         put(List.of(), "swapoff frees the counts with the device", "DisabledSwapDeviceIsEmpty");
-        put(List.of(), "only the kernel can tell, with CONFIG_DEBUG_ATOMIC_SLEEP", "NoSleepUnderSpinlock");
+        put(List.of("--linux"), "by the kernel's CONFIG_DEBUG_ATOMIC_SLEEP, without a count", "NoSleepUnderSpinlock");
     }
 
     private KernelChecks() {}

@@ -23,9 +23,6 @@ public final class PageTables {
     private static final long PAGE = 3;
     private static final long CONTIGUOUS = 1L << 52;
 
-    /** Linux's {@code PTE_SPECIAL}. In the VMAs of a checked program, only the zero page has it. */
-    private static final long SPECIAL = 1L << 56;
-
     /** The names of the invariants and monitors that are checked with these tables. */
     public static final List<String> CHECKED = Stream.concat(
                     Stream.of(ContpteRule.values()).map(ContpteRule::title),
@@ -139,7 +136,10 @@ public final class PageTables {
             if (source != null && data) {
                 reached.accept(source.ofData);
             }
-            if (source != null && tags && memory.vma(mm, next.va() + page).has(Vma.Flag.MTE)) {
+            if (source != null
+                    && tags
+                    && (next.type().byGuest()
+                            || memory.vma(mm, next.va() + page).has(Vma.Flag.MTE))) {
                 reached.accept(source.ofTags);
             }
         }
@@ -168,10 +168,10 @@ public final class PageTables {
         if (!vma.permits(Vma.Flag.READ)) {
             return null;
         }
-        if (valid(descriptor)) {
-            return (descriptor & SPECIAL) != 0
-                    ? Source.ZERO_PAGE
-                    : vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
+        Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
+        if (pte != null) {
+            // In the VMAs of a checked program, no other page is special.
+            return pte.special() ? Source.ZERO_PAGE : vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
         }
         return descriptor != 0 || vma.fileBacked() ? Source.NOT_PRESENT : Source.EMPTY;
     }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -438,6 +439,11 @@ public final class Runner implements AutoCloseable {
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
         List<Breach> breaches = monitoring.rules().breaches();
         return crash != null || breaches.isEmpty() ? crash : BreachReport.of(breaches.get(0), trace.mmu(), symbols());
+    }
+
+    /** The instructions of the functions in whose names a pattern is found. It may reset the VM. */
+    public BitSet instructionsOf(Pattern functions) {
+        return symbols().instructionsOf(functions);
     }
 
     /** It may leave the VM in another state, so it is only for failures that count as a crash. */

@@ -1,9 +1,12 @@
 package dev.pagetwin.checker.kernel.oracle;
 
+import dev.pagetwin.checker.kernel.vm.Trace;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -36,6 +39,20 @@ final class Symbols {
     /** Without the suffix of a copy that the compiler has made. */
     String function(long address) {
         return frame(address).replaceFirst("[.+].*", "");
+    }
+
+    /** Numbered as by {@link Trace#instruction}. */
+    BitSet instructionsOf(Pattern functions) {
+        BitSet instructions = new BitSet();
+        names.forEach((start, name) -> {
+            Long end = names.higherKey(start);
+            if (end != null
+                    && Trace.instruction(start) < Trace.instruction(end)
+                    && functions.matcher(name).find()) {
+                instructions.set(Trace.instruction(start), Trace.instruction(end));
+            }
+        });
+        return instructions;
     }
 
     /** A line for each frame, as in the kernel's reports. */

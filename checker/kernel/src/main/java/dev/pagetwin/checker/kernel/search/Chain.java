@@ -168,7 +168,7 @@ final class Chain {
             }
             default -> {
                 add(CallType.STORE, program.accessed(pages));
-                add(CallType.STG, program.accessed(pages));
+                add(program.tagging(), program.accessed(pages));
                 if (program.accessed(pages).len() < pages.len()) {
                     dirty(pages.page(pages.len() - 1));
                 }
@@ -177,7 +177,7 @@ final class Chain {
     }
 
     private void dirty(Range page) {
-        if (!dice.oneIn(3) || !add(CallType.STG, page)) {
+        if (!dice.oneIn(3) || !add(program.tagging(), page)) {
             add(CallType.STORE, page);
         }
     }
@@ -332,7 +332,7 @@ final class Chain {
         }
         for (int mm = 0; mm < Memory.PROCESSES && checked; mm++) {
             if (mm == pages.mm() || dice.oneIn(2)) {
-                program.add(Generator.on(CallType.READ, program.accessed(pages)).with(Arg.MM, mm));
+                program.readBack(program.accessed(new Range(mm, pages.va(), pages.len())));
             }
         }
     }

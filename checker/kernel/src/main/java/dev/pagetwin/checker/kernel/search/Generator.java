@@ -9,6 +9,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errors;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
@@ -33,6 +34,8 @@ final class Generator {
     /** In a range of PMDs, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
+    private static final int PROGRAMS_PER_GUEST = 10;
+
     private final Capabilities kernel;
     private final Dice dice;
     private final List<Call> calls = new ArrayList<>();
@@ -45,6 +48,7 @@ final class Generator {
     private final int wholeFoliosInEight;
     private final int maxAccess;
     private final boolean wide;
+    private final boolean guests;
     private final int callsPerChain;
     private final BitSet touched = new BitSet();
     /** Whether pages may have become shared since the last mmap. */
@@ -70,11 +74,21 @@ final class Generator {
         this.backings = setup.is(Arg.FILE, "text")
                 ? new int[] {1, 1, 12, 0}
                 : new int[] {12, 2 * files, dice.of(0, 1, 3) * files, dice.oneIn(12) ? 6 : 0};
-        this.taggedInFour = maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
+        this.guests = kernel.lacks(setup, Call.of(CallType.GUEST_LDG)) == null
+                && memory.defines(Call.of(CallType.GUEST_LDG))
+                && (model.calls().isEmpty()
+                        ? dice.oneIn(PROGRAMS_PER_GUEST)
+                        : model.calls().stream().anyMatch(call -> call.type().byGuest()));
+        this.taggedInFour = guests
+                ? dice.of(0, 0, 0, 2)
+                : maxAccess < MAX_ACCESS ? dice.of(4, 2, 0, 0, 0) : dice.of(4, 4, 4, 2, 1, 0, 0);
         this.fewValues = dice.oneIn(taggedInFour < 4 ? 2 : 8);
         this.wholeFoliosInEight = setup.has(Arg.ORDER) ? dice.of(maxAccess < MAX_ACCESS ? 7 : 2, 5, 7) : 0;
         Set<CallRow.Condition> conditions =
                 Condition.of(setup, kernel.pmdOrder(), files > 0, fewValues, singleAccesses, wide);
+        if (guests) {
+            conditions.add(Condition.GUEST);
+        }
         this.weights = Weights.draw(dice, conditions);
         this.raceWeights = Weights.inRaces(conditions);
     }
@@ -103,11 +117,24 @@ final class Generator {
         return type;
     }
 
-    /** Makes a type of call a common one in this program, unless it is slow. */
+    /** Makes a type of call a common one in this program, unless it is slow or the program has no guests for it. */
     void favour(CallType type) {
-        if (!CallTable.row(type).has(CallRow.Flag.SLOW)) {
+        if (!CallTable.row(type).has(CallRow.Flag.SLOW) && (guests || !type.byGuest())) {
             weights[type.ordinal()] = Math.max(weights[type.ordinal()], Weights.COMMON);
         }
+    }
+
+    /** The call that gives pages their tags. */
+    CallType tagging() {
+        return guests && !dice.oneIn(4) ? CallType.GUEST_STG : CallType.STG;
+    }
+
+    /** Reads pages back. Only a guest sees the tags of an untagged VMA. */
+    void readBack(Range range) {
+        if (guests) {
+            add(on(CallType.GUEST_LDG, range));
+        }
+        add(on(CallType.READ, range));
     }
 
     int pmdOrder() {
@@ -238,7 +265,7 @@ final class Generator {
                         && memory.vma(mm, end).permits(Vma.Flag.READ)) {
                     end++;
                 }
-                add(on(CallType.READ, new Range(mm, va, end - va)));
+                readBack(new Range(mm, va, end - va));
             }
             if (counted) {
                 add(Call.of(memory.unchecked() || memory.hugetlb() ? CallType.MUNMAP_ALL : CallType.VMLCK)
@@ -250,8 +277,13 @@ final class Generator {
 
     /** Adds a call, mostly after the calls that it needs in order to do something. */
     void propose(Call call) {
+        Call refused = Errors.expecting(memory, call);
+        if (refused.has(Arg.ERROR) && dice.oneIn(4) && add(refused)) {
+            return;
+        }
         Vma vma = memory.vma(call.mm(), call.va());
-        boolean writes = call.type().takes(Arg.DATA) || call.type() == CallType.STG;
+        boolean writes =
+                call.type().takes(Arg.DATA) || call.type() == CallType.STG || call.type() == CallType.GUEST_STG;
         if (call.type().takes(Arg.VA) && call.type() != CallType.MMAP && !dice.oneIn(8)) {
             if (!vma.mapped()) {
                 add(redraw(CallType.MMAP, call.range()));
@@ -417,7 +449,7 @@ final class Generator {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, RACE, KILL, DELAY -> call.get(arg);
+            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, RACE, KILL, DELAY -> call.get(arg);
             case OFF ->
                 dice.oneIn(6)
                         ? fit(anyPage(), range.len())

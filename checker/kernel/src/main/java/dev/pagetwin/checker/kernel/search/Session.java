@@ -149,6 +149,7 @@ public final class Session implements Programs.Tester {
     /** Finds the programs that have raised a gauge or caused a late crash. */
     private void locate(List<Program> programs, Runner.Reading growth) {
         Map<String, Long> unexplained = new HashMap<>(growth.usage().gauges());
+        unexplained.keySet().removeIf(bugs::settled);
         Failure crash = growth.crash();
         List<Program> ran = growth.ran();
         if (unexplained.isEmpty() && crash == null || monitor.requested()) {

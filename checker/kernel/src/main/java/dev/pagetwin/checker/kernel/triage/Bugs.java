@@ -55,6 +55,14 @@ public final class Bugs {
         return bugs;
     }
 
+    /** Whether a leak of this gauge was reported already, and no further one could change the verdict. */
+    public boolean settled(String gauge) {
+        return bugs.stream()
+                .map(bug -> bug.finding().failure())
+                .anyMatch(leak ->
+                        leak.kind() == Failure.Kind.LEAK && leak.subject().equals(gauge) && judge.excusesAll(leak));
+    }
+
     /** The bugs that were hit here, with the number of these hits. */
     public List<Bug> hit() {
         return IntStream.range(0, bugs.size())

@@ -67,9 +67,14 @@ public final class Judge {
     /** A cheap first look, which needs no run of the kernel under test. Null if {@link #judge} has to decide. */
     public @Nullable Known screen(Finding raw) {
         if (base == null) {
-            return baseline.contains(Signature.of(raw.failure())) ? new Known(raw, Rule.BASELINE) : null;
+            return excusesAll(raw.failure()) ? new Known(raw, Rule.BASELINE) : null;
         }
         return failsAlike(base, raw.alone()) ? known(raw, Rule.SAME_ON_BASE) : null;
+    }
+
+    /** Whether every failure with this title is known, whatever its program. */
+    boolean excusesAll(Failure failure) {
+        return base == null && baseline.contains(Signature.of(failure));
     }
 
     /** Whether a gauge that grew in a few runs stops growing in more. That is a cache, and no failure. */

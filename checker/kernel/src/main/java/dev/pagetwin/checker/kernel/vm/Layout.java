@@ -19,6 +19,13 @@ public record Layout(Map<String, Long> values) {
 
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
+    /** What tells the contexts of kernel code apart, and private memory from shared. */
+    private static final List<String> CONTEXTS = List.of(
+            "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
+
+    /** Without it, a frame that is freed too early shows only if it is also filled. */
+    private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
+
     /** What can be read. Each part needs those before it. */
     public enum Part {
         PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
@@ -70,13 +77,21 @@ public record Layout(Map<String, Long> values) {
         return missing;
     }
 
+    /** The names that keep a {@link Footprint} from being recorded. */
+    public List<String> missingForFootprints() {
+        return missing(CONTEXTS);
+    }
+
     private List<String> missing(List<String> names) {
         return names.stream().filter(name -> !values.containsKey(name)).toList();
     }
 
     /** In the order of {@link #argument}. */
     static Stream<String> names() {
-        return Stream.of(Part.values()).flatMap(part -> part.groups.stream()).flatMap(List::stream);
+        return Stream.concat(
+                        Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
+                        Stream.of(CONTEXTS, List.of(ALLOCATOR_HOOK)))
+                .flatMap(List::stream);
     }
 
     /** For the plugin. The values of a group that cannot be used are 0. */
@@ -88,6 +103,8 @@ public record Layout(Map<String, Long> values) {
                 group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
             }
         }
+        Stream.concat(CONTEXTS.stream(), Stream.of(ALLOCATOR_HOOK))
+                .forEach(name -> argument.add(Long.toHexString(values.getOrDefault(name, 0L))));
         return argument.toString();
     }
 }

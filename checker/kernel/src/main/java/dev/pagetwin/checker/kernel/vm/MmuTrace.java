@@ -107,6 +107,7 @@ public final class MmuTrace {
             case RETURN -> new MmuEvent.Returned(asid, thread);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
+            case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
             case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
         };
     }
@@ -138,6 +139,7 @@ public final class MmuTrace {
                 dirty || bit(bits, 51),
                 dirty,
                 bit(bits, 10),
+                bit(bits, 56),
                 (int) (bits & ATTRIBUTES | field(bits, 53, 1)));
     }
 

@@ -76,6 +76,7 @@ public final class Protocol {
             struct range { u64 address, size; };
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
+            struct touch { u64 location; int time, section, instruction, caller; u16 writes, blind, table, unused; };
             struct cost { u64 instructions, invalidations, interrupts; };
             struct event {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;
@@ -134,6 +135,7 @@ public final class Protocol {
         PAGE_STATES,
         COST,
         POINT,
+        FOOTPRINT,
         TEXT,
         COVERAGE,
         EVENTS,
@@ -155,7 +157,9 @@ public final class Protocol {
         RETURN,
         IDLE,
         FILL,
-        TAG_FILL
+        TAG_FILL,
+        /** {@code now} has the order of the pages. */
+        RECYCLE
     }
 
     private Protocol() {}
@@ -181,6 +185,8 @@ public final class Protocol {
                         "BRANCH_TAKEN = " + BRANCH_TAKEN,
                         "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
+                        "NO_TIME = " + Footprint.NO_TIME,
+                        "INTERRUPT_LOCATION = " + Footprint.INTERRUPT_LOCATION,
                         "NO_CALL = " + NO_CALL,
                         "SNAPSHOTS = " + Snapshot.values().length,
                         "NODES = " + NODES,

@@ -67,6 +67,7 @@ public final class Trace {
     private final Map<Integer, Completion> completions = new HashMap<>();
     private final Map<Integer, long[]> pageTables = new HashMap<>();
     private final Map<Integer, List<Point>> points = new HashMap<>();
+    private final Map<Integer, Footprint> footprints = new HashMap<>();
     private final Map<Integer, long[]> pageStates = new HashMap<>();
     private final Map<Integer, Cost> costs = new HashMap<>();
     private final Map<Integer, StringBuilder> texts = new TreeMap<>();
@@ -137,6 +138,11 @@ public final class Trace {
     /** Empty unless the program was profiled. */
     public List<Point> points(int call) {
         return points.getOrDefault(call, List.of());
+    }
+
+    /** Empty unless the call was profiled since the last pause, on a VM of {@link Vm.Image#recording}. */
+    public Footprint footprint(int call) {
+        return footprints.getOrDefault(call, Footprint.NONE);
     }
 
     /** Of a boot: the negative errno of each setting that could not be written, by its index. */
@@ -293,6 +299,7 @@ public final class Trace {
             case POINT ->
                 points.computeIfAbsent(call, any -> new ArrayList<>())
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();
             case PAGE_STATES -> pageStates.put(call, longs(payload));

@@ -19,6 +19,11 @@ public interface Vm extends AutoCloseable {
             vm.close();
         }
 
+        /** The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow that. */
+        default @Nullable Image recording() {
+            return null;
+        }
+
         /** Why runs on two CPUs would not repeat, or null if they do. */
         default @Nullable String oneCpuBecause() {
             return null;

@@ -48,6 +48,9 @@ public record VmConfig(
     /** Among the kernel's parameters, so that it is part of each replay command. The kernel ignores it. */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
+    /** The kernel does not get this parameter, so that it boots exactly as without it. */
+    private static final String FOOTPRINTS = " pagetwin.footprints";
+
     /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
@@ -61,7 +64,7 @@ public record VmConfig(
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge"
-                    + " arm64.nomops";
+                    + " arm64.nomops kvm-arm.mode=nvhe";
 
     /** A guest with one CPU, and no parameters, marks or settings. */
     public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
@@ -101,6 +104,11 @@ public record VmConfig(
     }
 
     @Override
+    public Vm.@Nullable Image recording() {
+        return layout.missingForFootprints().isEmpty() ? withParameters(parameters + FOOTPRINTS) : null;
+    }
+
+    @Override
     public @Nullable String oneCpuBecause() {
         QemuVersion qemu = host.qemuVersion();
         return qemu.repeatsTwoCpus() ? null : "they may not repeat in QEMU " + qemu + ", only in 10.0 and 10.1";
@@ -128,7 +136,7 @@ public record VmConfig(
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(host.qemu().toString()));
-        String options = "-machine virt,gic-version=3,mte=on,dtb-randomness=off -cpu "
+        String options = "-machine virt,gic-version=3,mte=on,virtualization=on,dtb-randomness=off -cpu "
                 + host.qemuVersion().cpu()
                 + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
                 + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
@@ -138,16 +146,20 @@ public record VmConfig(
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));
         }
+        boolean recording = parameters.endsWith(FOOTPRINTS);
         command.addAll(List.of(
                 "-plugin",
                 "file=" + host.plugin().toString().replace(",", ",,")
-                        + (monitored() ? ",layout=" + layout.argument() : "")));
+                        + (monitored() || recording ? ",layout=" + layout.argument() : "")
+                        + (recording ? ",footprints=on" : "")));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
         String slabs = unlessGiven("slub_debug=", "ZP," + String.join(",", COUNTED_SLABS));
         command.addAll(List.of(
-                "-append", COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " " + parameters));
+                "-append",
+                COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "
+                        + parameters.replace(FOOTPRINTS, "")));
         return command;
     }
 

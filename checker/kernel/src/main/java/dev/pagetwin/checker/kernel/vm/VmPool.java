@@ -49,6 +49,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         return image.oneCpuBecause();
     }
 
+    @Override
+    public Vm.@Nullable Image recording() {
+        return image.recording();
+    }
+
     /** Ends the VMs that nobody uses. */
     @Override
     public synchronized void close() {

@@ -10,12 +10,15 @@ import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The search of {@code check --linux}, on fake kernels. */
 class AimedSearchTest {
@@ -31,6 +34,24 @@ class AimedSearchTest {
         assertThat(run.blamed().finding().program().calls())
                 .extracting(Call::type)
                 .containsSubsequence(CallType.MLOCK, CallType.FORK, CallType.COLD, CallType.READ);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"madvise.cold race=1, mlock", "mlock race=1, madvise.cold"})
+    void aChangedCallRacesWithTheCallThatItConflictsWithInBothRoles(String first, String second) {
+        Run run = aim("warning made_up on " + first + ", " + second, AMPLE, CallType.COLD);
+        assertThat(run.blamed().finding().program().uses(Arg.RACE)).isTrue();
+        assertThat(run.search().statistics().group(Exploration.RIVAL))
+                .containsKey("mlock")
+                .doesNotContainKey("fork");
+    }
+
+    @Test
+    void whatGlobalReclaimTakesIsNoBehaviourChange() {
+        assertThat(aim("count made_up on kswapd", AMPLE, CallType.KSWAPD).changes())
+                .isEmpty();
+        assertThat(aim("count made_up on reclaim", AMPLE, CallType.RECLAIM).changes())
+                .isNotEmpty();
     }
 
     @Test
@@ -116,7 +137,7 @@ class AimedSearchTest {
         Run run = aim("panic made_up on mlock, fork", AMPLE, CallType.VMLCK);
         assertThat(run.blamed().finding().failure().title()).contains("made_up");
         assertThat(run.search().expanded())
-                .noneMatch(state -> state.steps().toString().matches(".*mlock.*fork .*"));
+                .noneMatch(state -> state.steps().toString().matches(".*mlock.*, fork .*"));
     }
 
     @Test

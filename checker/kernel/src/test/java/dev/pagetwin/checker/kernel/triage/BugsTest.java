@@ -5,10 +5,14 @@ import static dev.pagetwin.checker.kernel.triage.JudgeTest.judge;
 import static dev.pagetwin.checker.kernel.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class BugsTest implements Bugs.Listener {
@@ -40,6 +44,25 @@ class BugsTest implements Bugs.Listener {
         }
         assertThat(saved).hasSize(1);
         assertThat(announced).singleElement().matches(Bug::isNew);
+    }
+
+    @Test
+    void aLeakIsSettledOnlyOnceItWasSeenAndIfTheBaselineHasItsWholeTitle() {
+        String kernel = "leak pins on mlock";
+        for (String listed : List.of("leaked pins", "leaked pins with mlock")) {
+            Judge judge = new Judge(
+                    runner(kernel),
+                    new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true),
+                    null,
+                    new BitSet(),
+                    List.of(Signature.parse(listed)),
+                    Stop.NEVER);
+            Bugs bugs = new Bugs(judge, this, List.of());
+            assertThat(bugs.settled("pins")).isFalse();
+            assertThat(bugs.add(finding(kernel, LOCKS)).known()).isTrue();
+            assertThat(bugs.settled("pins")).isEqualTo(listed.equals("leaked pins"));
+            assertThat(bugs.settled("pages")).isFalse();
+        }
     }
 
     @Test

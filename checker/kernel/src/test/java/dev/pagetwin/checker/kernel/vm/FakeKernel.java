@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -43,6 +44,18 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
     @Override
     public FakeVm boot(Call setup) {
         return new FakeVm(this);
+    }
+
+    @Override
+    public FakeKernel recording() {
+        return this;
+    }
+
+    /** Whether a bug needs a call of this type in its race. All such calls conflict, around the {@link #window}. */
+    boolean conflicts(CallType type) {
+        return bugs.stream()
+                .filter(bug -> bug.trigger().stream().anyMatch(call -> call.has(Arg.RACE)))
+                .anyMatch(bug -> bug.trigger().stream().anyMatch(call -> call.type() == type));
     }
 
     /** The delay at which each call drops its lock. */

@@ -261,6 +261,19 @@ public final class FakeVm implements Vm {
             answer.send(
                     Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
         }
+        if (profile && kernel.conflicts(call.type())) {
+            answer.send(
+                    Protocol.Message.FOOTPRINT,
+                    index,
+                    TEXT,
+                    1L << 32 | kernel.window(),
+                    0,
+                    1,
+                    TEXT,
+                    2L << 32 | FakeKernel.CALL_DURATION,
+                    0,
+                    1);
+        }
         long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | firstInstruction(call.type());
         answer.send(Protocol.Message.COVERAGE, index, block);
         answer.send(Protocol.Message.WORK, index, FakeKernel.CALL_DURATION);

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.explore.Root;
 import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.TestResult;
@@ -19,6 +20,7 @@ import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -38,6 +40,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private static final String LEFT_OUT = "left out";
     private static final int CHANGES_SHOWN = 6;
     private static final int COSTS_SHOWN = 6;
+    private static final int RIVALS_SHOWN = 3;
     private static final int NAMES_SHOWN = 6;
 
     /**
@@ -125,8 +128,29 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         summary.line(LEFT_OUT, "races");
     }
 
+    private void describeRaces(KernelSummary summary) {
+        Statistics counts = search.statistics();
+        Map<String, Long> tried = counts.group(Exploration.RIVAL);
+        List<String> rivals = new ArrayList<>(tried.keySet());
+        rivals.sort(Comparator.comparingLong(rival -> -tried.getOrDefault(rival, 0L)));
+        if (rivals.isEmpty()) {
+            summary.line(
+                    LEFT_OUT,
+                    "races with conflicting calls: "
+                            + (kernels.recordable() ? "found none" : "this kernel's accesses cannot be recorded"));
+            return;
+        }
+        summary.line(
+                "raced",
+                String.format(Locale.ROOT, "%,d of ", counts.get(Exploration.TRIED))
+                        + Phrases.count(counts.get(Exploration.SCHEDULES), "schedule") + ", against "
+                        + Phrases.first(RIVALS_SHOWN, rivals));
+        summary.detail("rivals", String.join(", ", rivals));
+    }
+
     private void describeAim(KernelSummary summary) {
         if (kernels.marked()) {
+            describeRaces(summary);
             summary.line(
                     LEFT_OUT,
                     "after depth 1, calls not known to reach the patch, except "
@@ -269,17 +293,32 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private JsonObject json(List<String> culprits) {
         List<Change> changes = search.behaviour().changes();
         return Json.object(
-                "depth", search.depth(),
-                "states", search.states(),
-                "expanded", search.expanded().size(),
-                "transitions", search.transitions().size(),
-                "ranPatch", search.ranPatch(),
-                "compared", search.count(Result.COMPARED),
-                "levels", Json.array(search.levels(), ExploreReport::json),
-                "branches", search.branches().ran(),
-                "branchesBothWays", search.branches().bothWays(),
-                "behaviourChanges", Json.array(changes, change -> json(change, culprits.get(changes.indexOf(change)))),
-                "costChanges", Json.array(search.costs(), ExploreReport::json));
+                "depth",
+                search.depth(),
+                "states",
+                search.states(),
+                "expanded",
+                search.expanded().size(),
+                "transitions",
+                search.transitions().size(),
+                "ranPatch",
+                search.ranPatch(),
+                "compared",
+                search.count(Result.COMPARED),
+                "schedules",
+                search.statistics().get(Exploration.SCHEDULES),
+                "schedulesTried",
+                search.statistics().get(Exploration.TRIED),
+                "levels",
+                Json.array(search.levels(), ExploreReport::json),
+                "branches",
+                search.branches().ran(),
+                "branchesBothWays",
+                search.branches().bothWays(),
+                "behaviourChanges",
+                Json.array(changes, change -> json(change, culprits.get(changes.indexOf(change)))),
+                "costChanges",
+                Json.array(search.costs(), ExploreReport::json));
     }
 
     private static JsonObject json(Level level) {

@@ -22,6 +22,10 @@ void layout(void)
 	VALUE(TASK_NAME, offsetof(struct task_struct, comm));
 	VALUE(TASK_WAITS, TASK_INTERRUPTIBLE | TASK_NOLOAD);
 	VALUE(KERNEL_THREAD, PF_KTHREAD);
+	VALUE(TASK_BYTES, sizeof(struct task_struct));
+	VALUE(STACK_BYTES, THREAD_SIZE);
+	VALUE(PREEMPT_COUNT, offsetof(struct task_struct, thread_info.preempt.count));
+	VALUE(INTERRUPT_MASK, NMI_MASK | HARDIRQ_MASK | SOFTIRQ_OFFSET);
 	VALUE(MM_PGD, offsetof(struct mm_struct, pgd));
 	VALUE(PRESENT_INVALID, PTE_PRESENT_INVALID);
 	VALUE(PRESENT_INVALID, PTE_PROT_NONE);

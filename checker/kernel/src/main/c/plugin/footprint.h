@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Records the kernel memory that a call reads and writes. Footprint.java describes it. */
+
+#pragma GCC visibility push(hidden)
+
+/* rest is the number of instructions from this one to the end of its block. */
+void footprint_instrument(void *instruction, u64 pc, u32 word, u32 rest);
+
+void footprint_begin(void);
+
+/* Sends what was recorded since footprint_begin(), if anything. */
+void footprint_emit(int call);
+
+#pragma GCC visibility pop

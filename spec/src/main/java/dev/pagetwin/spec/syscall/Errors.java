@@ -1,0 +1,61 @@
+package dev.pagetwin.spec.syscall;
+
+import dev.pagetwin.spec.syscall.Vma.Flag;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The errors that the man pages document. A call that is refused at its first page has changed nothing. How far one gets
+ * that is refused later is the kernel's choice, so that is not defined.
+ */
+public final class Errors {
+    /** For a call with {@link Arg#ERROR}. */
+    static final Rule RULE = Rule.observing(
+                    (memory, call) -> Arg.ERROR.text(call.get(Arg.ERROR)).equals(of(memory, call)),
+                    (memory, call, seen) -> Rule.returns(
+                            -1 - Errno.common().indexOf(Arg.ERROR.text(call.get(Arg.ERROR))), memory, seen))
+            .limitedTo(Rule::noInjection);
+
+    private Errors() {}
+
+    /** The same call with the error that it must return in this state, or with none if none is documented. */
+    public static Call expecting(Memory memory, Call call) {
+        String error = Limits.fits(memory, call) ? of(memory, call) : null;
+        return call.with(Arg.ERROR, error == null ? "none" : error);
+    }
+
+    private static @Nullable String of(Memory memory, Call call) {
+        Vma first = memory.vma(call.mm(), call.va());
+        return switch (call.type()) {
+            case MPROTECT -> first.mapped() ? when(call.has(Arg.MTE) && memory.onDisk(first), "EINVAL") : "ENOMEM";
+            case MLOCK, MUNLOCK -> when(!first.mapped() && !memory.hugetlb(), "ENOMEM");
+            case MREMAP -> call.get(Arg.TO) == call.va() && !memory.hugetlb() ? ofGrowth(memory, call, first) : null;
+            case DONTNEED -> when(first.has(Flag.LOCKED), "EINVAL");
+            case FREE -> when(first.has(Flag.LOCKED) || first.fileBacked(), "EINVAL");
+            case WIPEONFORK -> when(first.fileBacked(), "EINVAL");
+            case GUARD_INSTALL -> when(first.has(Flag.LOCKED), "EINVAL");
+            case REMOVE -> memory.hugetlb() ? null : ofRemoval(first);
+            case TRUNCATE -> when(memory.setup().has(Arg.SEALED) && !memory.hugetlb(), "EPERM");
+            case UFFD_REGISTER -> when(call.is(Arg.MODE, "minor") && first.anonymous() && !memory.hugetlb(), "EINVAL");
+            default -> null;
+        };
+    }
+
+    /** mremap(2), without {@code MREMAP_MAYMOVE}. */
+    private static @Nullable String ofGrowth(Memory memory, Call call, Vma first) {
+        if (!call.has(Arg.GROW) || call.len() > 1) {
+            return null;
+        }
+        return first.mapped() ? when(memory.vma(call.mm(), call.va() + 1).mapped(), "ENOMEM") : "EFAULT";
+    }
+
+    private static @Nullable String ofRemoval(Vma first) {
+        if (first.has(Flag.LOCKED) || first.anonymous()) {
+            return "EINVAL";
+        }
+        return when(first.fileBacked() && !first.shared(), "EACCES");
+    }
+
+    private static @Nullable String when(boolean refused, String error) {
+        return refused ? error : null;
+    }
+}
