@@ -200,7 +200,7 @@ CASES = {
     'copy-swap-cache': Case(0, FEW_CHANGES, 'diff', [
         first('mm/memory.c', 'wp_can_reuse_anon_folio', 'if (unlikely(folio_test_swapcache(folio)))\n\t\treturn false;')]),
     'comment': Case(0, 'no code changed', 'mbox', [first(MTESWAP, 'mte_save_tags', f'/* Remark {n}. */') for n in range(3)]),
-    'driver': Case(3, 'none of the changed code is built', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
+    'driver': Case(3, 'none of the changed code is built.*--config FILE with .*CONFIG_DUMMY=y', 'diff', [first('drivers/net/dummy.c', 'dummy_xmit', 'cpu_relax();')]),
     'unreached': Case(3, r'function sys_getpriority\(\) never ran', 'diff', [first('kernel/sys.c', 'getpriority', 'cpu_relax();')]),
     'knob': Case(3, r'if \(trial_on\(\)\).*--set \S+/trial=.*the new knob trial guards', 'diff', [knob(WIPE)]),
     'knob-set': Case(1, 'lost tags', 'diff', [knob(WIPE)], options=KNOB_ON),
@@ -255,6 +255,8 @@ CASES |= {
         GENERIC, 'pmdp_collapse_flush', r'flush_tlb_range\((.*)\);', r'__flush_tlb_range(\1, PAGE_SIZE, true, TLBI_TTL_UNKNOWN);')),
     'ksmd-no-flush': breach(TOO_EARLY, 'write_protect_page', 'the thread sleeps', edit(
         'mm/ksm.c', 'write_protect_page', r'ptep_clear_flush\(vma,', 'ptep_get_and_clear(mm,')),
+    'moved-table': breach(TOO_EARLY, 'move_normal_pmd', 'does not cover it', edit(
+        'mm/mremap.c', 'move_normal_pmd', r'(?s)(\tpmd_clear\(old_pmd\);\n)(.*?)\tflush_tlb_range\((.*?)PMD_SIZE', r'\2\1\tflush_tlb_range(\3PAGE_SIZE')),
     'local-flush': breach(TOO_EARLY, 'ptep_clear_flush', 'spares the other CPU', edit(
         GENERIC, 'ptep_clear_flush', r'flush_tlb_page\(.*\)', 'local_flush_tlb_all()')),
 }
@@ -349,12 +351,33 @@ CASES |= {name: explore(1, rf'FAIL: .*\({name}\)', patch, *only(root)) for name,
 ]}
 
 
+def race(says, patch):
+    """The shrunk program must have a race, and at most 10 calls."""
+    return Case(1, rf'FAIL: {says}(?!.* 11 \S+ mm=).* race=\d', 'diff', [patch])
+
+
+CASES |= {
+    'race-cow': race('', edit(MEMORY, 'wp_page_copy', r'pte_same\(.*orig_pte\)', r'(\g<0> || jiffies)')),
+    'race-first-touch': race('', edit(MEMORY, 'do_anonymous_page', r'(?<=&& )vmf_pte_changed\(\w+\)', r'\g<0> && !jiffies')),
+    'late-tags': Case(1, 'TagsBeforeMapping', 'diff', [first(MEMORY, 'do_swap_page', 'u8 late[MTE_PAGE_TAG_STORAGE];\n\tstruct page *late_page = NULL;')
+                           + edit(MEMORY, 'do_swap_page', r'\tupdate_mmu_cache_range.*\n', r'\g<0>\tif (exclusive && page_mte_tagged(page)) {\n'
+                                  r'\t\tget_page(late_page = page);\n\t\tmte_save_page_tags(page_address(page), late);\n'
+                                  r'\t\tmte_clear_page_tags(page_address(page));\n\t}\n')
+                           + edit(MEMORY, 'do_swap_page', r'(?m)^out:', r'\tif (late_page) {\n\t\tmte_restore_page_tags(page_address(late_page), late);\n'
+                                  r'\t\tput_page(late_page);\n\t}\n\g<0>')]),
+    'race-late-flush': race('NoReuseBeforeFlush', edit(
+        'mm/mremap.c', 'move_ptes', r'(?s)(\tif \(force_flush\)\n[^;]*;\n)(.*)(\treturn err;)', r'\2\1\3')),
+    'kswapd-tags': Case(1, 'lost tags.* kswapd', 'diff', [first(MTESWAP, 'mte_save_tags', 'if (current_is_kswapd())\n\t\treturn 0;')]),
+    'guest-tags': Case(1, r'lost tags.* guest\.stg', 'diff', [edit('arch/arm64/kvm/mmu.c', 'sanitise_mte_tags', r'set_page_mte_tagged\(page\)', 'clear_bit(PG_mte_lock, &page->flags)')]),
+    'atomic-sleep': Case(1, 'sleeping function called', 'diff', [first(MTESWAP, 'mte_invalidate_tags', 'might_sleep();')]),
+}
+
+
 def model(function, pattern, replacement, code=1, says='FAIL: '):
     return Case(code, says, 'diff', [edit('arch/arm64/mm/contpte.c', function, pattern, replacement)])
 
 
-# The model's seeded contpte bugs, where contpte.c has a place for them. Three are missed, and not here: two lose an access flag, and
-# zap-takes-first-only.
+# The model's seeded contpte bugs, where contpte.c has a place for them.
 PARTIAL = r'\tcontpte_try_unfold_partial.*\n'
 AGEING = r'\t__clear_young_dirty_ptes\(.*'
 CHANGED = 0, r'PASS: .* \d+ behaviour change'
@@ -364,6 +387,9 @@ CASES |= {
     'cold-not-atomic': model('contpte_clear_young_dirty_ptes', AGEING, r'\tif (flags != CYDP_CLEAR_YOUNG)\n\t\g<0>\n\telse\n'
                              r'\t\tfor (; start < end; start += PAGE_SIZE, ptep++)\n\t\t\t__set_pte(ptep, pte_mkold(__ptep_get(ptep)));'),
     'convert-forgets-dirty': model('contpte_convert', r'pte_dirty\(ptent\)', 'false'),
+    'convert-forgets-young': model('contpte_convert', r'pte_young\(ptent\)', r'\g<0> && !jiffies', *CHANGED),
+    'ptep-get-forgets-young': model('contpte_ptep_get', r'pte_young\(pte\)', r'\g<0> && !jiffies', *CHANGED),
+    'zap-takes-first-only': model('contpte_get_and_clear_full_ptes', r'\treturn (__get.*);', r'\tpte_t first = __ptep_get(ptep);\n\n\t\1;\n\treturn first;'),
     'convert-zeroes-tags': model('contpte_convert', r'\t\tif \(pte_dirty', r'\t\tif (pte_tagged(ptent))\n\t\t\tmte_clear_page_tags(page_address(pte_page(ptent)));\n\g<0>'),
     'fold-ignores-attribute': model('__contpte_try_fold', r'!pte_same\(subpte, expected_pte\)', '(pte_val(subpte) ^ pte_val(expected_pte)) & ~PTE_ATTRINDX_MASK'),
     'fold-ignores-pfn-alignment': model('contpte_set_ptes', r' \| \(pfn << PAGE_SHIFT\)', ''),
