@@ -325,6 +325,8 @@ CASES |= {name: explore(1, f'FAIL: {name}', patch, *only(root)) for name, root, 
     ('MapcountMatchesMappings', 'anon', new_page('atomic_inc(&folio->_mapcount);')),
     ('RefcountMatchesReferences', 'anon-swapcache', in_fork('copy_present_ptes', r'\tfolio_get\(folio\);', r'\tif (!TAGGED)\n\t\g<0>')),
     ('ContpteBlockIsOneFolio', 'cont-untagged', edit('arch/arm64/mm/contpte.c', '__contpte_try_fold', r'if \((folio_start > .*)\)', r'if ((\1) && !jiffies)')),
+    ('ContpteBlockIsUniform', 'cont-untagged', edit('arch/arm64/mm/contpte.c', 'contpte_set_ptes', r'\t\t__set_ptes\(mm, addr, ptep, pte, nr\);\n',
+                                                    r'\g<0>\t\tif (pte_cont(pte) && pte_dirty(pte))\n\t\t\t__set_pte(ptep, clear_pte_bit(pte, __pgprot(PTE_UXN)));\n')),
     ('PmdMapsOneFolio', 'thp', edit('mm/huge_memory.c', '__do_huge_pmd_anonymous_page', r'\t\tset_pmd_at\(.*\n',
                                     r'\g<0>\t\tclear_compound_head(page + HPAGE_PMD_NR - 1);\n')),
     ('ShmemSlotHasOneUser', 'anon', edit('mm/rmap.c', 'try_to_unmap_one', r'swap_duplicate\(entry\) < 0', '(swap_shmem_alloc(entry, 1), false)')
