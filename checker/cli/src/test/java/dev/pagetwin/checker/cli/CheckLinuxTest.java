@@ -95,7 +95,7 @@ class CheckLinuxTest {
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
                 .contains("known WARNING in old_bug (same-on-base)", "1 of 1 changed line ran")
-                .containsPattern("PASS: some calls in \\d+ states at depth 1; \\d+ transitions ran the patch; no "
+                .containsPattern("PASS: some calls in 22 states at depth 1; \\d+ transitions ran the patch; no "
                         + "behaviour change in the \\d+ transitions compared$");
     }
 

@@ -117,21 +117,17 @@ final class Races implements AutoCloseable {
         Map<State, List<Call>> chosen = new LinkedHashMap<>();
         List<Transition> candidates = graph.transitions().stream()
                 .filter(one -> one.ranPatch() && one.passed() && !one.open() && mayRace(one.call()))
-                .filter(one -> !seen.contains(kind(one)) && !graph.isPrivate(one.program()))
+                .filter(one -> !seen.contains(one.kind()) && !graph.isPrivate(one.program()))
                 .toList();
         for (Transition one : Novelty.order(candidates)) {
             List<Call> calls = chosen.getOrDefault(one.from(), new ArrayList<>());
             boolean room = calls.isEmpty() ? chosen.size() < STATES_PER_ROUND : calls.size() < CALLS_PER_STATE;
-            if (room && seen.add(kind(one))) {
+            if (room && seen.add(one.kind())) {
                 calls.add(single(one.call()));
                 chosen.put(one.from(), calls);
             }
         }
         return chosen;
-    }
-
-    private static List<Object> kind(Transition one) {
-        return List.of(one.from().root().name(), one.call().type(), one.path());
     }
 
     private static boolean mayRace(Call call) {

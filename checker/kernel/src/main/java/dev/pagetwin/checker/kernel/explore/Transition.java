@@ -77,6 +77,11 @@ public record Transition(
         return new Key(from, call);
     }
 
+    /** Its root, type of call and way through the patch. Work that is too dear for all is done once for each kind. */
+    List<Object> kind() {
+        return List.of(from.root().name(), call.type(), path);
+    }
+
     public Program program() {
         return from.then(List.of(call));
     }

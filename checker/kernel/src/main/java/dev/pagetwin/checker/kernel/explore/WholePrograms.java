@@ -29,7 +29,7 @@ final class WholePrograms {
     private final Ending ending;
     private final Session session;
 
-    /** The transitions that were checked for leaks, by {@link #kind}. */
+    /** The transitions that were checked for leaks, by {@link Transition#kind}. */
     private final Set<List<Object>> checked = new HashSet<>();
 
     private final List<Transition> failedPrivately = new ArrayList<>();
@@ -42,16 +42,12 @@ final class WholePrograms {
         this.session = new Session(triage.runner(), triage.bugs(), ending);
     }
 
-    private static List<Object> kind(Transition one) {
-        return List.of(one.from().root().name(), one.call().type(), one.path());
-    }
-
     /** One of each kind. With a patch, only those that ran it. */
     private List<Transition> chosen(List<Transition> transitions) {
         Set<List<Object>> kinds = new HashSet<>();
         return Novelty.order(transitions.stream()
                 .filter(one -> one.passed() && !one.open() && (one.ranPatch() || !kernels.marked()))
-                .filter(one -> kinds.add(kind(one)))
+                .filter(one -> kinds.add(one.kind()))
                 .toList());
     }
 
@@ -61,12 +57,12 @@ final class WholePrograms {
     }
 
     private List<Transition> unchecked(List<Transition> chosen) {
-        return chosen.stream().filter(one -> !checked.contains(kind(one))).toList();
+        return chosen.stream().filter(one -> !checked.contains(one.kind())).toList();
     }
 
     private long checkChosen(List<Transition> chosen, long budget) {
         return each("leaks", unchecked(chosen), budget, one -> {
-            checked.add(kind(one));
+            checked.add(one.kind());
             if (session.test(program(one), false).failures().stream().anyMatch(Failure::sensitive)) {
                 failedPrivately.add(one);
             }

@@ -19,7 +19,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The page tables of one process after a step. Their format is the architecture's, so no kernel symbol is needed. */
 public final class PageTables {
-    private static final long VALID = 1;
     private static final long PAGE = 3;
     private static final long CONTIGUOUS = 1L << 52;
 
@@ -64,10 +63,6 @@ public final class PageTables {
         this.mm = mm;
         this.pageSize = pageSize;
         this.order = memory.setup().get(Arg.HUGETLB);
-    }
-
-    public static boolean valid(long descriptor) {
-        return (descriptor & VALID) != 0;
     }
 
     /** Whether a descriptor is a valid PTE with the contiguous bit. */

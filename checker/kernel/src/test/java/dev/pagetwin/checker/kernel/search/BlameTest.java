@@ -102,14 +102,11 @@ class BlameTest {
     }
 
     @Property(seed = "1")
-    @StatisticsReport(onFailureOnly = true)
     void aPatchThatOnlyShiftsTheTimingIsNeverBlamed(
             @ForAll("timedBugs") String base, @ForAll @IntRange(min = 1, max = 3) int shift, @ForAll int seed) {
         List<Bug> bugs = session(base + "; shift " + shift, base, seed, LONG, any -> true)
                 .bugs();
-        assertThat(bugs).allMatch(Bug::known);
-        Statistics.collect(!bugs.isEmpty());
-        Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
+        assertThat(bugs).isNotEmpty().allMatch(Bug::known);
     }
 
     @Property(seed = "1")
