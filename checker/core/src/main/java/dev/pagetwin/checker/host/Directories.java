@@ -131,12 +131,26 @@ public final class Directories {
         }
     }
 
-    /** Total size in bytes of the files below a directory. Each hard link counts separately. */
+    /** Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts separately. */
     public static long size(Path directory) {
-        return files(directory).stream()
-                .filter(file -> !Files.isSymbolicLink(file))
-                .mapToLong(Directories::length)
-                .sum();
+        long[] total = {0};
+        try {
+            Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+                @Override
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                    total[0] += attributes.isRegularFile() ? attributes.size() : 0;
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult visitFileFailed(Path file, IOException gone) {
+                    return FileVisitResult.CONTINUE;
+                }
+            });
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return total[0];
     }
 
     public static long length(Path file) {
