@@ -178,10 +178,10 @@ final class Apt {
         return wanted;
     }
 
-    /** The packages whose names match. */
+    /** Every version of the packages whose names match. A suite may keep several of a source tree. */
     List<Wanted> named(Pattern names) {
         update();
-        List<String> command = new ArrayList<>(List.of("apt-cache", "show", "--no-all-versions"));
+        List<String> command = new ArrayList<>(List.of("apt-cache", "show"));
         apt("apt-cache", "pkgnames", "linux-")
                 .out()
                 .lines()
