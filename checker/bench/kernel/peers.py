@@ -40,7 +40,7 @@ busybox mkdir -p /proc /sys /dev /tmp /disk
 busybox mount -t proc none /proc
 mount -t sysfs none /sys; mount -t devtmpfs none /dev; mkdir /dev/shm; mount -t tmpfs none /dev/shm
 mount -t debugfs none /sys/kernel/debug; mount -t cgroup2 none /sys/fs/cgroup
-mke2fs -b 4096 -i 65536 /dev/ram0 >/dev/null; mount -t ext2 /dev/ram0 /disk; cd /disk
+mke2fs -b 4096 -i 65536 /dev/ram0 >/dev/null; mount -t ext4 /dev/ram0 /disk; cd /disk
 ln -s busybox /bin/sh; ln -s /bin/* .  # Tests use popen, and open their argv[0].
 echo 512M >/sys/block/zram0/disksize; mkswap /dev/zram0; swapon /dev/zram0
 echo 16 >/sys/kernel/mm/hugepages/hugepages-64kB/nr_hugepages

@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
-"""tables.py DIR: writes the tables of README.md from the outputs in DIR. The page names each file and its command."""
+"""tables.py DIR: writes those tables of README.md whose outputs are in DIR. The page names each file and its command."""
 import collections
 import pathlib
+import re
 import sys
+
+import verdicts
 
 HERE = pathlib.Path(__file__).parent
 MARK = '<!-- tables.py writes the rest. -->\n'
+FOUND_BY_90AA1BE7 = set('10 19 20 24 32 36 52 59 75 81 85 89 90 94 100 104 106 114 115 119 130'.split())
 FILES = 'memory rmap swapfile mremap madvise migrate mteswap contpte huge_memory shmem userfaultfd'.split()
 
 
@@ -37,22 +41,28 @@ def share(found, numbers):
 
 
 def fixes(results):
-    listed, needs = by_number(HERE / 'fixes.tsv'), by_number(HERE / 'needs.tsv')
-    unaimed, peers = found_in(by_number(results / 'fixes')), by_number(results / 'peers-fixes')
-    found = found_in(joined(results, 'fixes', 'aimed'))
-    aimed = by_number(results / 'aimed')
-    own = [number for number, row in listed.items() if row[3] == 'yes']
+    listed, needs, ran = by_number(HERE / 'fixes.tsv'), by_number(HERE / 'needs.tsv'), by_number(results / 'fixes')
+    commits = {row[2] for row in ran.values()}
+    if len(commits) != 1 or set(ran) != set(listed):
+        sys.exit(f'{results / "fixes"}: found {len(ran)} fixes from {len(commits)} commits, expected {len(listed)} from one')
+    failed, changed = ({number for number, row in ran.items() if row[0] == result} for result in ('failed', 'changed'))
+    need = {number: row[0].split(';')[0] for number, row in needs.items()}
+    tuned = verdicts.tuning_set(listed)
+    groups = {'all': set(listed), 'a program loses or misreads its own data': {number for number, row in listed.items() if row[3] == 'yes'},
+              'races that 90aa1be7 missed': {number for number in listed if need[number] == 'race'} - FOUND_BY_90AA1BE7,
+              'tuned on': tuned, 'not tuned on': set(listed) - tuned}
     yield '## Real fixes'
-    yield (f'pagetwin finds **{share(found, listed)}**. Of those by which a program loses or misreads its own\n'
-           f'data it finds {share(found, own)}. The peers together find {len(peers)}.\n'
-           f'{len(unaimed)} were found with no hint, and {len(found) - len(unaimed)} among the {len(aimed)} at whose lines the search was then aimed.')
-    reasons = collections.Counter(needs[number][0].split(';')[0] for number in listed if number not in found)
-    yield table(['reason for a miss', 'fixes'], reasons.most_common())
-    yield table(['', 'fixed in', 'title', 'own data', 'result'], [
-        [number, version, f'`{title}`', own_data,
-         (f'**found** after {found[number][0]} s' if number in found else 'missed: ' + (needs[number][0] if status == 'switched' else status))
-         + (' (aimed)' if number in aimed else '')]
-        for number, (version, title, _, own_data, status) in listed.items()])
+    yield f'From commit {commits.pop()}. Each fix was taken back alone, and checked once. A behaviour change counts if its program runs the reverted lines.'
+    yield table(['fixes', 'FAIL', 'only a behaviour change', 'either'], [
+        [name, share(failed, numbers), len(changed & numbers), share(failed | changed, numbers)] for name, numbers in groups.items()])
+    missed = [number for number in listed if number not in failed | changed]
+    yield table(['class of a miss', 'fixes', 'of those, INCONCLUSIVE'], [
+        [name, count, sum(need[number] == name and ran[number][0] != 'missed' for number in missed)]
+        for name, count in collections.Counter(need[number] for number in missed).most_common()])
+    texts = {'failed': '**FAIL**', 'changed': '**behaviour change**', 'missed': 'missed: {}'}
+    yield table(['', 'fixed in', 'title', 'own data', 'result', 'CPU s'], [
+        [number, version, f'`{title}`', own_data, texts.get(ran[number][0], 'missed, INCONCLUSIVE: {}').format(need[number]), ran[number][1]]
+        for number, (version, title, _, own_data) in listed.items()])
 
 
 def mutants(results):
@@ -86,6 +96,11 @@ def coverage(results):
 if len(sys.argv) != 2:
     print(__doc__, file=sys.stderr)
     sys.exit(2)
-page = HERE / 'README.md'
-parts = [part for section in (coverage, mutants, fixes) for part in section(pathlib.Path(sys.argv[1]))]
-page.write_text(page.read_text().split(MARK)[0] + MARK + '\n' + '\n\n'.join(parts) + '\n')
+page, results = HERE / 'README.md', pathlib.Path(sys.argv[1])
+prose, tables = page.read_text().split(MARK)
+sections = {text.split('\n')[0]: text.strip() for text in re.split(r'(?m)^(?=## )', tables) if text.strip()}
+for section, name in (coverage, 'guided'), (mutants, 'mutants'), (fixes, 'fixes'):
+    if (results / name).exists():
+        parts = list(section(results))
+        sections[parts[0]] = '\n\n'.join(parts)
+page.write_text(prose + MARK + '\n' + '\n\n'.join(sections.values()) + '\n')

@@ -15,24 +15,17 @@ import dev.pagetwin.checker.kernel.triage.Shrinker;
 import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.linux.coverage.LineTable;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -54,20 +47,6 @@ final class SwitchesCommand extends KernelBenchmark {
             description = "First search for each bug by itself with so many calls.")
     private int alone;
 
-    @Option(
-            names = "--history",
-            description =
-                    "The switches take back fixes, oldest first. A bug is also found if the program fails without its fix and the later ones, and passes once that fix is applied.")
-    private boolean history;
-
-    @Option(
-            names = "--aim",
-            paramLabel = "FILE",
-            description = "Aim at the lines of the bugs that are on, as with a patch. FILE is the output of unfix.py.")
-    private @Nullable Path aim;
-
-    private final Map<Integer, BitSet> marks = new HashMap<>();
-
     /** The CPU seconds of each bug that is not found yet. */
     private final Map<Integer, Double> open = new TreeMap<>();
 
@@ -77,10 +56,6 @@ final class SwitchesCommand extends KernelBenchmark {
             throw new BadInput("found no --switches, expected numbers");
         }
         switches.forEach(number -> open.put(number, 0.0));
-        Path lines = aim;
-        if (lines != null) {
-            readMarks(lines, lineTable(vm));
-        }
         Campaign clean = new Campaign(vm, features, seed, baseline(features), null, true);
         Search.Result result = start;
         for (int number : alone > 0 ? switches : List.<Integer>of()) {
@@ -109,27 +84,6 @@ final class SwitchesCommand extends KernelBenchmark {
         return result;
     }
 
-    private void readMarks(Path file, LineTable table) throws IOException {
-        List<String> rows = Files.readAllLines(file);
-        for (int number : switches) {
-            BitSet instructions = new BitSet();
-            rows.stream()
-                    .filter(row -> row.startsWith(number + "\t"))
-                    .flatMap(row -> Stream.of(row.split("\\s")))
-                    .filter(word -> word.matches("[\\w/.-]+(:\\d{1,6}){2}"))
-                    .map(word -> word.split(":"))
-                    .flatMap(place ->
-                            table
-                                    .instructions(place[0], Integer.parseInt(place[1]), Integer.parseInt(place[2]))
-                                    .stream())
-                    .forEach(instructions::set);
-            if (instructions.isEmpty()) {
-                note(file + ": found no line with code for switch " + number + ", so the search is not aimed at it");
-            }
-            marks.put(number, instructions);
-        }
-    }
-
     /** As with {@code --linux}, a feature that stops working is a failure. */
     private void probe(Campaign clean, int number) {
         try (Runner runner = new Runner(with(clean, List.of(number)))) {
@@ -143,7 +97,7 @@ final class SwitchesCommand extends KernelBenchmark {
     private void found(int number, String title) {
         Double spent = open.remove(number);
         if (spent != null) {
-            row(number, Math.round(spent), title.replaceAll("_without(_\\d+)+", ""));
+            row(number, Math.round(spent), title);
         }
     }
 
@@ -163,10 +117,7 @@ final class SwitchesCommand extends KernelBenchmark {
                 }
             }
         };
-        BitSet aimed = new BitSet();
-        batch.forEach(number -> aimed.or(marks.getOrDefault(number, new BitSet())));
-        Campaign campaign = new Campaign(
-                with(clean, batch).withMarks(aimed), clean.kernel(), seed, clean.baseline(), clean.vm(), true);
+        Campaign campaign = new Campaign(with(clean, batch), clean.kernel(), seed, clean.baseline(), clean.vm(), true);
         Search.Result result = before;
         try {
             result = before.plus(List.of(Session.run(campaign, before.task(0, 1, calls), budget)));
@@ -215,14 +166,12 @@ final class SwitchesCommand extends KernelBenchmark {
         }
         int number = batch.get(first);
         boolean single = batch.size() == 1 || replay(clean, List.of(number), confirmed) != null;
-        // Any switch can move the window of a race, and so seem to matter.
-        boolean accepted = single || history && !confirmed.program().uses(Arg.RACE);
-        if (!accepted || replay(clean, List.of(), confirmed) != null) {
+        if (!single || replay(clean, List.of(), confirmed) != null) {
             note("not caused by one switch: " + keep(clean.kernel(), "unexplained-" + System.nanoTime(), confirmed));
             return;
         }
         keep(clean.kernel(), "switch-" + number, confirmed);
-        found(number, confirmed.failure().title() + (single ? "" : ", if later fixes are absent too"));
+        found(number, confirmed.failure().title());
     }
 
     /** From the initial state. Null if the program passes, or only shows a bug of another kind. */
