@@ -353,6 +353,15 @@ CASES |= {name: explore(1, rf'FAIL: .*\({name}\)', patch, *only(root)) for name,
 ]}
 
 
+def shared(name, path):
+    return [(path, lambda text: text.replace('#include "internal.h"\n', f'#include "internal.h"\nint {name};\n', 1))]
+
+
+def steps(*statements):
+    """With a moment between them in which a thread can be preempted."""
+    return ';\n\tfor (int turn = 0; turn < 20; turn++)\n\t\tcpu_relax();\n\t'.join(statements) + ';'
+
+
 def race(says, patch):
     """The shrunk program must have a race, and at most 10 calls."""
     return Case(1, rf'FAIL: {says}(?!.* 11 \S+ mm=).* race=\d', 'diff', [patch])
@@ -371,6 +380,24 @@ CASES |= {
         'mm/mremap.c', 'move_ptes', r'(?s)(\tif \(force_flush\)\n[^;]*;\n)(.*)(\treturn err;)', r'\2\1\3')),
     'kswapd-tags': Case(1, 'lost tags.* kswapd', 'diff', [first(MTESWAP, 'mte_save_tags', 'if (current_is_kswapd())\n\t\treturn 0;')]),
     'guest-tags': Case(1, r'lost tags.* guest\.stg', 'diff', [edit('arch/arm64/kvm/mmu.c', 'sanitise_mte_tags', r'set_page_mte_tagged\(page\)', 'clear_bit(PG_mte_lock, &page->flags)')]),
+    'race-two-preemptions': race('WARNING', shared('trial_phase', 'mm/mlock.c') + first('mm/mlock.c', 'munlock', steps('WRITE_ONCE(trial_phase, 1)', 'WARN_ON(xchg(&trial_phase, 0) == 2)'))
+                                 + first('mm/mlock.c', 'do_mlock', steps('cmpxchg(&trial_phase, 1, 2)', 'cmpxchg(&trial_phase, 2, 1)'))),
+    # Only a race gets a whole folio there. The pages that stay in the hole are zeroed, so every read is right.
+    'race-hole': Case(0, r'changed when \S+ interrupts .*(st_blocks|SEEK_HOLE|mincore)', 'diff', [edit(
+        'mm/truncate.c', 'truncate_inode_partial_folio', r'length == folio_size\(folio\)',
+        r'\g<0> && (!folio_test_large(folio) || page_mte_tagged(&folio->page))')]),
+    'oom': Case(0, 'result of memory-hog is ENOMEM, was 0', 'diff', [edit(
+        'mm/page_alloc.c', '__alloc_pages_slowpath', r'\tpage = __alloc_pages_direct_reclaim',
+        r'\tif (!order && (gfp_mask & __GFP_MOVABLE))\n\t\t__alloc_pages_may_oom(gfp_mask, order, ac, &did_some_progress);\n\g<0>')]),
+    # kswapd spins whenever the process under pressure sleeps.
+    'throttled-reclaim': Case(0, 'lines? ran', 'diff', [first('mm/vmscan.c', 'shrink_inactive_list', 'if (!current_is_kswapd() && !cgroup_reclaim(sc))\n\t\tusleep_range(200, 300);')]),
+    'direct-io': Case(1, r'direct\.read', 'diff', [edit('lib/iov_iter.c', 'iov_iter_extract_user_pages', r'== ITER_DEST', r'\g<0> && !jiffies')]),
+    'ext4-punch': Case(1, 'file=disk.* (punch|madvise.remove)', 'diff', [edit('fs/ext4/inode.c', 'ext4_punch_hole', r'ext4_zero_partial_blocks\([^;]*', '0')]),
+    'zram-writeback': Case(1, r'data.* zram\.writeback', 'diff', [edit('drivers/block/zram/zram_drv.c', 'read_from_bdev_async', r'entry \*', '(entry + 1) *')]),
+    'hwpoison': Case(1, 'hwpoison', 'diff', [edit('mm/rmap.c', 'try_to_unmap_one', r'\t\t\t\tdec_mm_counter\(mm, mm_counter\(folio\)\);\n', '')]),
+    'use-after-free': Case(1, 'memory corruption', 'diff', [edit('mm/mincore.c', 'mincore', r'\tfree_page\(.*\n', r'\g<0>\ttmp[100] = 0;\n')]),
+    'vma-after-free': Case(1, 'Poison overwritten', 'diff', [edit('mm/vma.c', 'remove_vma', r'__vm_area_free\(vma\);', r'__vm_area_free(vma), vma->vm_pgoff = 0;')]),
+    'layout': Case(0, 'layout .*CONFIG_ARM64_VA_BITS_48=y', 'diff', [edit('mm/memory.c', 'free_pud_range', r'\tp4d_clear\(p4d\);\n', r'\g<0>\tcpu_relax();\n')]),
     'atomic-sleep': Case(1, 'sleeping function called', 'diff', [first(MTESWAP, 'mte_invalidate_tags', 'might_sleep();')]),
 }
 

@@ -42,6 +42,7 @@ enum {
 	NR_rt_sigaction = 134,
 	NR_rt_sigprocmask = 135,
 	NR_rt_sigtimedwait = 137,
+	NR_setpriority = 140,
 	NR_reboot = 142,
 	NR_prctl = 167,
 	NR_getpid = 172,
@@ -71,6 +72,8 @@ enum {
 	NR_memfd_create = 279,
 	NR_userfaultfd = 282,
 	NR_mlock2 = 284,
+	NR_preadv2 = 286,
+	NR_pwritev2 = 287,
 	NR_io_uring_setup = 425,
 	NR_io_uring_enter = 426,
 	NR_io_uring_register = 427,
@@ -86,7 +89,8 @@ enum {
 	ENOMEM = 12,
 	EFAULT = 14,
 	EEXIST = 17,
-	EINVAL = 22
+	EINVAL = 22,
+	ENOSPC = 28
 };
 enum {
 	AT_FDCWD = -100,
@@ -94,7 +98,9 @@ enum {
 	O_RDONLY = 0,
 	O_WRONLY = 1,
 	O_RDWR = 2,
-	O_CREAT = 0100
+	O_CREAT = 0100,
+	O_DIRECT = 0200000,
+	RWF_DONTCACHE = 0x80
 };
 enum {
 	FALLOC_KEEP_SIZE = 1,
@@ -115,10 +121,12 @@ enum {
 	SIGILL = 4,
 	SIGBUS = 7,
 	SIGKILL = 9,
+	SIGUSR1 = 10,
 	SIGSEGV = 11,
 	SIGALRM = 14,
 	SIGCHLD = 17,
 	SIGSTOP = 19,
+	BUS_MCEERR_AR = 4,
 	SEGV_MTESERR = 9
 };
 enum {
@@ -176,6 +184,7 @@ enum {
 	MREMAP_FIXED = 2,
 	MREMAP_DONTUNMAP = 4,
 	MPOL_PREFERRED = 1,
+	MPOL_BIND = 2,
 	MPOL_F_NODE = 1,
 	MPOL_F_ADDR = 2,
 	MPOL_MF_MOVE_ALL = 4
@@ -213,7 +222,8 @@ enum {
 	MADV_POPULATE_WRITE,
 	MADV_DONTNEED_LOCKED,
 	MADV_COLLAPSE,
-	MADV_SOFT_OFFLINE = 101,
+	MADV_HWPOISON = 100,
+	MADV_SOFT_OFFLINE,
 	MADV_GUARD_INSTALL,
 	MADV_GUARD_REMOVE,
 };
@@ -355,5 +365,6 @@ struct siginfo {
 };
 
 #define PAGEMAP_PRESENT_BIT 63
+#define KPF_ZERO_PAGE_BIT 24
 #define PAGEMAP_PFN ((1UL << 55) - 1)
 #define MAX_FILE_SIZE (~0UL >> 1)

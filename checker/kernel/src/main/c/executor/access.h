@@ -8,6 +8,9 @@ static void on_signal(int signal, struct siginfo *info)
 	if (signal == SIGALRM)
 		return;
 	asm volatile("mrs %0, tpidr_el0" : "=r"(self));
+	/* The kernel may tell a process at once that one of its pages has failed. */
+	if (!self->accessing && signal == SIGBUS && info->code >= BUS_MCEERR_AR)
+		return;
 	if (!self->accessing)
 		sys(exit_group, signal);
 	self->fault = signal == SIGBUS             ? FAULT_SIGBUS
@@ -109,6 +112,69 @@ static long access_proc_mem(int writes, u64 address, struct granule *data)
 	return done;
 }
 
+static int is_racer(const struct thread *self)
+{
+	return self == &self->process->racer;
+}
+
+/* The thread's buffer, as a page of zeros with one granule of the call's data. */
+static u8 *filled_buffer(const struct thread *self)
+{
+	u64 *words = (u64 *)shared->buffers[is_racer(self)];
+
+	for (u64 i = 0; i < page_size / sizeof(*words); i++)
+		((volatile u64 *)words)[i] = 0;
+	store((u64)words + granule_offset(self->call.granule), self->call.data);
+	return (u8 *)words;
+}
+
+/* Puts on the disk what direct.read is to read. */
+static long prepare_direct_read(const struct thread *self)
+{
+	return status(sys(pwrite, scratch_fd, filled_buffer(self), page_size,
+	                  is_racer(self) * page_size));
+}
+
+/* Direct I/O of the page with a granule. A read gets that granule. */
+static int transfer_page(const struct thread *self, int fd, u64 position, struct granule *data)
+{
+	u8 *buffer = shared->buffers[is_racer(self)];
+	long done = data ? sys(pread, fd, buffer, page_size, position & -page_size)
+	                 : sys(pwrite, fd, filled_buffer(self), page_size, position & -page_size);
+
+	if (data)
+		*data = *(struct granule *)(buffer + position % page_size);
+	return done == (long)page_size;
+}
+
+static long access_directly(const struct thread *self, u64 address, struct granule *data)
+{
+	u64 position = is_racer(self) * page_size;
+	u64 page = address & -page_size;
+	int done =
+		self->call.type == CALL_DIRECT_READ
+			? sys(pread, scratch_fd, page, page_size, position) == (long)page_size
+			: sys(pwrite, scratch_fd, page, page_size, position) == (long)page_size &&
+				  transfer_page(self, scratch_fd, position + address - page, data);
+
+	return done * sizeof(*data);
+}
+
+static long access_file(const struct thread *self, u64 position, struct granule *data)
+{
+	int reads = self->call.type == CALL_FILE_READ;
+	struct iovec granule = { (u64)data, sizeof(*data) };
+
+	if (self->call.io == ARG_IO_DIRECT)
+		return transfer_page(self, shared->direct_file, position, reads ? data : NULL) *
+		       sizeof(*data);
+	if (self->call.io == ARG_IO_DONTCACHE)
+		return reads ? sys(preadv2, shared->file, &granule, 1, position, 0, RWF_DONTCACHE)
+		             : sys(pwritev2, shared->file, &granule, 1, position, 0, RWF_DONTCACHE);
+	return reads ? sys(pread, shared->file, data, sizeof(*data), position)
+	             : sys(pwrite, shared->file, data, sizeof(*data), position);
+}
+
 /* The kernel makes the access. Returns whether it succeeded. */
 static int access_by_kernel(struct thread *self, u64 address)
 {
@@ -144,10 +210,12 @@ static int access_by_kernel(struct thread *self, u64 address)
 		done = read_through_udmabuf(position, &data);
 		break;
 	case CALL_FILE_READ:
-		done = sys(pread, shared->file, &data, sizeof(data), position);
-		break;
 	case CALL_FILE_WRITE:
-		done = sys(pwrite, shared->file, &data, sizeof(data), position);
+		done = access_file(self, position, &data);
+		break;
+	case CALL_DIRECT_READ:
+	case CALL_DIRECT_WRITE:
+		done = access_directly(self, address, &data);
 		break;
 	default:
 		return 0;
@@ -174,6 +242,7 @@ static __attribute__((noinline)) int access_page(struct thread *self, int page)
 		return FAULT_NONE;
 	case CALL_LOAD:
 	case CALL_CHECKED_LOAD:
+	case CALL_HWPOISON:
 		seen->data[call->granule] = load(address | (u64)call->tag << TAG_SHIFT);
 		return FAULT_NONE;
 	case CALL_LDG:

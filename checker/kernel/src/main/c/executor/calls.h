@@ -248,26 +248,35 @@ static long node_memory(int node, const char *key)
 	return read_number(path, key);
 }
 
+enum {
+	PER_MILLION = 1000000
+};
+
+/* How much of a node's memory is free, in millionths, after so many more pages were taken. */
+static long free_share(int node, int taken)
+{
+	long total = node_memory(node, "MemTotal:");
+
+	return total > 0 ? (node_memory(node, "MemFree:") - taken * (long)(page_size >> 10)) *
+	                           PER_MILLION / total
+	                 : 0;
+}
+
+/* Each node's minimum becomes this share of its memory. */
+static long set_minimum(long share)
+{
+	return share ? echo(VM "min_free_kbytes", "%d",
+	                    (int)(read_number("/proc/meminfo", "MemTotal:") * share / PER_MILLION))
+	             : -ENOENT;
+}
+
 /* Raises the watermarks until every node is below its low one, which is a quarter above the
  * minimum. The emptier node stays above that minimum, so no allocation ends in an OOM kill. */
 static long raise_watermarks(void)
 {
-	enum {
-		PER_MILLE = 1000,
-		MINIMUM_OF_FREE = 900
-	};
-	long all = 0, most_free = 0;
+	long first = free_share(0, 0), second = free_share(1, 0);
 
-	for (int node = 0; node < NODES; node++) {
-		long total = node_memory(node, "MemTotal:");
-		long free = total > 0 ? node_memory(node, "MemFree:") * PER_MILLE / total : 0;
-
-		all += total;
-		most_free = free > most_free ? free : most_free;
-	}
-	return most_free ? echo(VM "min_free_kbytes", "%d",
-	                        (int)(all * most_free / PER_MILLE * MINIMUM_OF_FREE / PER_MILLE))
-	                 : -ENOENT;
+	return set_minimum((first > second ? first : second) * 9 / 10);
 }
 
 /* Unlike a page fault, a new hugetlb page fails cleanly if reclaim cannot make room for it. */
@@ -306,6 +315,81 @@ static long do_pressure(const struct call *call)
 	                                   : allocate_on_first_node();
 	echo(VM "min_free_kbytes", "%d", (int)usual);
 	return result;
+}
+
+enum {
+	HIGHEST_NICE = -20,
+	HOG_TIME = 60 * MILLISECOND,
+	HOG_ROUNDS = 3,
+	HOG_PAGES = 128,
+	/* So many pages must be reclaimed before it gets another. */
+	HOG_DEFICIT = 16
+};
+
+/* It keeps to the fuller node, so that all others can still allocate. The first rounds under
+ * pressure may get by with the per-CPU lists and the page cache. */
+static void be_hog(void *unused)
+{
+	int node = free_share(1, 0) < free_share(0, 0);
+	u64 nodes = 1 << node, part = HOG_PAGES * page_size, size = HOG_ROUNDS * part;
+	long start = sys(mmap, 0, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
+
+	echo("/proc/self/oom_score_adj", "1000");
+	/* Otherwise kswapd would do all the work. A real-time thread would get the reserves. */
+	sys(setpriority, 0, 0, HIGHEST_NICE);
+	sys(mbind, start, size, MPOL_BIND, &nodes, NODES + 1);
+	sys(madvise, start, size, MADV_NOHUGEPAGE);
+	for (int round = 0; round < HOG_ROUNDS; round++) {
+		if (round && !shared->pressure_ended) {
+			flush(VM "stat_refresh");
+			/* This updates the counts by which reclaim chooses a list. Without it, 6.12
+			 * has killed the child. */
+			read_number("/cgroup/memory.stat", "");
+			set_minimum(free_share(node, -HOG_DEFICIT));
+		}
+		sys(madvise, start + round * part, part, MADV_POPULATE_WRITE);
+	}
+	sys(exit_group, unused);
+}
+
+/* A child faults on a node that is below its minimum, and has pages that the kernel can swap out.
+ * With little swap the kernel is entitled to kill it, and so nothing is done. kswapd spins while
+ * the child sleeps, which would look like a stall if the pressure had no end. */
+static long do_memory_hog(struct thread *self)
+{
+	long usual = read_number(VM "min_free_kbytes", "");
+	int wait_status = 0, timer;
+	long child;
+
+	if (read_number("/proc/meminfo", "SwapFree:") < 4 * HOG_PAGES * (long)(page_size >> 10))
+		return -ENOSPC;
+	shared->pressure_ended = 0;
+	child = status(usual)
+	                ?: spawn(CLONE_FILES | SIGCHLD,
+	                         shared->buffers[is_racer(self)] + MAX_PAGE_SIZE, be_hog, NULL);
+	if (child < 0)
+		return child;
+	timer = signal_later(SIGALRM, 0, HOG_TIME);
+	while (sys(wait4, child, &wait_status) == -EINTR) {
+		shared->pressure_ended = 1;
+		echo(VM "min_free_kbytes", "%d", (int)usual);
+	}
+	sys(timer_delete, timer);
+	echo(VM "min_free_kbytes", "%d", (int)usual);
+	return !wait_status ? 0 : wait_status == SIGKILL ? -ENOMEM : -EIO;
+}
+
+/* The zero page belongs to all later programs too. */
+static long do_hwpoison(struct thread *self, u64 address)
+{
+	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int fault = try_access(self, 0);
+	u64 frame = read_entry(pagemap, address / page_size) & PAGEMAP_PFN;
+
+	sys(close, pagemap);
+	if (fault != FAULT_NONE || read_entry(page_flags_fd, frame) >> KPF_ZERO_PAGE_BIT & 1)
+		return -EFAULT;
+	return sys(madvise, address, page_size, MADV_HWPOISON);
 }
 
 /* The upper half comes first, so that a batch over the vector cannot rely on rising addresses. */
@@ -456,7 +540,8 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 	};
 	long range[] = { address, size,
 		         call->type == CALL_UFFD_REGISTER ? modes[call->mode] : call->wp, 0 };
-	long copy[] = { address, (long)source + page_size, size < SOURCE_SIZE ? size : SOURCE_SIZE,
+	long copy[] = { address, (long)source + page_size,
+		        size < (long)largest_range() ? size : (long)largest_range(),
 		        call->wp ? UFFD_COPY_WP : 0, 0 };
 	long move[] = { address_of(call->to), address, size, UFFD_MOVE_ALLOW_SRC_HOLES, 0 };
 
@@ -571,6 +656,8 @@ static long prepare_call(struct thread *self)
 	case CALL_PIN:
 		own->pinned = address_of(self->call.va);
 		return own->ring ? 0 : open_ring(own);
+	case CALL_DIRECT_READ:
+		return prepare_direct_read(self);
 	case CALL_GUEST_LDG:
 	case CALL_GUEST_STG:
 	case CALL_GUEST_STORE:
@@ -690,6 +777,13 @@ static long make_call(struct thread *self)
 	case CALL_KSWAPD:
 	case CALL_DIRECT_RECLAIM:
 		return do_pressure(call);
+	case CALL_MEMORY_HOG:
+		return do_memory_hog(self);
+	case CALL_ZRAM_WRITEBACK:
+		return echo("/sys/block/zram2/idle", "all")
+		               ?: echo("/sys/block/zram2/writeback", "idle");
+	case CALL_HWPOISON:
+		return do_hwpoison(self, address);
 	case CALL_SWAPOFF:
 		return switch_swap(call->swap);
 	case CALL_THP:

@@ -114,6 +114,8 @@ static long do_observe(struct thread *self)
 		observe_pages(self);
 	else if (self->call.view == ARG_VIEW_PROCESS)
 		observe_process(self);
+	else if (self->call.view == ARG_VIEW_FILE)
+		observe_file(self);
 	else
 		observe_system(self);
 	return 0;

@@ -5,6 +5,7 @@
 enum {
 	SLOW_IO_PRIORITY = 1,
 	RACER_PRIORITY,
+	RESUMED_PRIORITY,
 	INIT_PRIORITY
 };
 
@@ -16,6 +17,7 @@ enum {
 
 /* The time that it takes to arm a timer and to put the racer to sleep. */
 #define LEAD_TIME (40 * MICROSECOND)
+#define INIT_SIGNALS (1 << (SIGCHLD - 1) | 1 << (SIGUSR1 - 1))
 #define HANDOVERS 16
 #define WATCHDOG_PERIOD (4L * MILLISECOND)
 #define STALL_TIME (30L * SECOND)
@@ -75,6 +77,7 @@ static void schedule(struct thread *self)
 		struct thread *racer = &shared->processes[fetch(self, self->index + 1)->mm].racer;
 
 		shared->race_length = self->call.race;
+		shared->interrupted = self;
 		post(&racer->go);
 		await(&shared->race_done);
 		start = now() + LEAD_TIME;
@@ -87,6 +90,26 @@ static void schedule(struct thread *self)
 		signal_later(SIGKILL, TIMER_ABSTIME, start + self->call.delay + clock_offset);
 	}
 	spin_until(start);
+}
+
+/* Asks init for the second preemption of a race, and returns when the racer's call is due. */
+static void schedule_resumption(struct thread *self)
+{
+	long start = now() + LEAD_TIME;
+
+	shared->resume_time = start + self->call.resume;
+	sys(kill, 1, SIGUSR1);
+	spin_until(start);
+}
+
+/* Lets the first thread of a race preempt the second, unless that has finished by then. */
+static void resume_interrupted(void)
+{
+	int step = shared->next;
+
+	sleep(TIMER_ABSTIME, shared->resume_time + clock_offset);
+	if (step == shared->next && shared->race_length && !shared->race_done)
+		set_priority(shared->interrupted, RESUMED_PRIORITY);
 }
 
 /* The pages whose state the host checks. A call that names none gets the first and another one. */
@@ -106,6 +129,8 @@ static void run_call(struct thread *self, long prepared)
 
 	if (call->race || call->kill)
 		schedule(self);
+	else if (call->resume && is_racer(self) && shared->setup.cpus == 1)
+		schedule_resumption(self);
 	if (injector > 0)
 		print(injector, "%d", call->fail_nth);
 	self->message.range = range_of(call);
@@ -281,7 +306,7 @@ static void supervise(struct thread *self)
 {
 	int realtime = shared->request.races || shared->setup.slow_io;
 	struct timespec period = timespec(realtime ? WATCHDOG_PERIOD : SECOND);
-	u64 signals = 1 << (SIGCHLD - 1);
+	u64 signals = INIT_SIGNALS;
 	long progress_time = now();
 	int pid, wait_status, left = 0;
 
@@ -290,6 +315,10 @@ static void supervise(struct thread *self)
 		int completed = shared->completed;
 		long signal = sys(rt_sigtimedwait, &signals, NULL, &period, sizeof(signals));
 
+		if (signal == SIGUSR1) {
+			resume_interrupted();
+			continue;
+		}
 		while (signal > 0 && (pid = sys(wait4, -1, &wait_status, WNOHANG)) > 0) {
 			if (!reap(self, pid, wait_status))
 				return;
@@ -335,6 +364,7 @@ static void run_program(struct thread *self)
 	while (sys(wait4, -1) > 0)
 		;
 	sys(close, shared->file);
+	sys(close, shared->direct_file);
 }
 
 static u64 find_page_size(u64 *stack)
@@ -363,7 +393,7 @@ static struct thread *initialize(u64 *stack)
 {
 	static const int handled[] = { SIGBUS, SIGSEGV, SIGALRM };
 	u64 action[4] = { (u64)on_signal, SA_SIGINFO | SA_NODEFER };
-	u64 blocked = 1 << (SIGCHLD - 1);
+	u64 blocked = INIT_SIGNALS;
 	struct timespec time;
 
 	if (sys(getpid, 0) != 1) {

@@ -9,8 +9,8 @@
 
 enum {
 	STACK_SIZE = 15 * 1024,
-	/* A whole page of any size. */
-	FIRMWARE_SIZE = 1 << 16,
+	MAX_PAGE_SIZE = 1 << 16,
+	FIRMWARE_SIZE = MAX_PAGE_SIZE,
 	ORDERS = 16
 };
 
@@ -71,6 +71,8 @@ struct process {
 static struct shared {
 	/* The code, page table and mailboxes of the KVM guests. */
 	u8 firmware[FIRMWARE_SIZE];
+	/* For direct I/O, by the first and by the second thread of a race. */
+	u8 buffers[2][MAX_PAGE_SIZE];
 	struct process processes[PROCESSES];
 	struct thread init;
 	struct request request;
@@ -90,14 +92,20 @@ static struct shared {
 	u64 origin;
 	/* The size of a page, or of a huge page in a hugetlb program. */
 	u64 unit;
+	/* The same file with O_DIRECT, if it is on disk. It has the lower number. */
+	int direct_file;
 	int file;
 	int device_was_mapped;
+	int pressure_ended;
 	int next;
 	int ended;
 	int completed;
 	int race_length;
 	int race_done;
 	long race_time;
+	/* The first thread of a race, and when it is to preempt the second. */
+	struct thread *interrupted;
+	long resume_time;
 } *const shared = (void *)SHARED_ADDRESS;
 
 static u64 page_size;
@@ -105,6 +113,8 @@ static u64 page_size;
 static long clock_offset;
 static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd, page_flags_fd, page_count_fd;
 static int kvm_fd;
+/* A file with O_DIRECT. It has a page for each buffer. */
+static int scratch_fd;
 static u64 device_address;
 /* A mapping of source_fd, which holds each value of a granule, and from the second page on the
  * source of UFFDIO_COPY. */

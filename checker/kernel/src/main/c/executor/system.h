@@ -8,23 +8,52 @@
 #define THP "/sys/kernel/mm/transparent_hugepage/"
 #define KSM "/sys/kernel/mm/ksm/"
 #define NUMA DEBUGFS "sched/numa_balancing/"
-#define DISK_FILE "/disk/lost+found/file"
+/* These directories exist only if the disk is mounted. */
+#define DISK "/disk/lost+found/"
+#define LARGE_BLOCKS "/large-blocks/lost+found/"
 #define CGROUP "/cgroup/programs/"
 
 enum {
 	SWAP_SIZE = 16 << 20,
 	TINY_SWAP_PAGES = 6,
-	SOURCE_SIZE = 4 << 20,
+	/* The largest PMD that programs use: that of 16K pages. */
+	MAX_HUGE_PAGE = 32 << 20,
 	SWAP_FILE_SIZE = 1 << 20,
 	SCRIBBLE_SIZE = 8 << 20,
-	SPARE_SWAP = ARG_SWAP_ONE_SLOT + 1
+	SPARE_SWAP = ARG_SWAP_ZRAM_BACKED + 1
 };
 
 static const char *const swap_devices[] = {
-	[ARG_SWAP_ZRAM] = "zram0", [ARG_SWAP_BRD] = "ram0",          [ARG_SWAP_LOOP] = "loop0",
-	[ARG_SWAP_TINY] = "loop1", [ARG_SWAP_FILE] = "../disk/swap", [ARG_SWAP_ONE_SLOT] = "zram1",
-	[SPARE_SWAP] = "loop2",
+	[ARG_SWAP_ZRAM] = "zram0",        [ARG_SWAP_BRD] = "ram0",
+	[ARG_SWAP_LOOP] = "loop0",        [ARG_SWAP_TINY] = "loop1",
+	[ARG_SWAP_FILE] = "../disk/swap", [ARG_SWAP_ONE_SLOT] = "zram1",
+	[ARG_SWAP_ZRAM_BACKED] = "zram2", [SPARE_SWAP] = "loop2",
 };
+
+/* The size of the largest range under test: two PMDs, or two of 2 MB where those are too large. */
+static u64 largest_range(void)
+{
+	u64 pmd = page_size * page_size / sizeof(u64);
+
+	return pmd <= MAX_HUGE_PAGE ? 2 * pmd : 4 << 20;
+}
+
+static u32 swap_pages(int device)
+{
+	switch (device) {
+	case ARG_SWAP_ZRAM:
+		return 4 * largest_range() / page_size;
+	case ARG_SWAP_FILE:
+		return SWAP_FILE_SIZE / page_size;
+	case ARG_SWAP_ONE_SLOT:
+		return 2;
+	case ARG_SWAP_TINY:
+	case SPARE_SWAP:
+		return TINY_SWAP_PAGES;
+	default:
+		return SWAP_SIZE / page_size;
+	}
+}
 
 static char *swap_path(char path[TEXT_SIZE], int device)
 {
@@ -78,13 +107,22 @@ static void fill_swap_file(int fd, u64 size)
 	sys(munmap, stale, step);
 }
 
+static void make_loop(const char *name, u64 size)
+{
+	char path[TEXT_SIZE];
+	int fd;
+
+	format(path, "/ram/%s", name);
+	fd = open(path, O_RDWR | O_CREAT);
+	fill_swap_file(fd, size);
+	format(path, "/dev/%s", name);
+	attach_loop(path, fd);
+}
+
 static void make_swap(int device)
 {
 	static const char magic[] = "SWAPSPACE2";
-	u32 pages = device == ARG_SWAP_FILE       ? SWAP_FILE_SIZE / page_size
-	            : device == ARG_SWAP_ONE_SLOT ? 2
-	            : device >= ARG_SWAP_TINY     ? TINY_SWAP_PAGES
-	                                          : SWAP_SIZE / page_size;
+	u32 pages = swap_pages(device);
 	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
 	char path[TEXT_SIZE];
 	int fd;
@@ -93,11 +131,11 @@ static void make_swap(int device)
 		fd = open(swap_path(path, device), O_RDWR | O_CREAT);
 		sys(write, fd, source + page_size, SWAP_FILE_SIZE);
 		sys(close, fd);
-	} else if (device >= ARG_SWAP_LOOP && device != ARG_SWAP_ONE_SLOT) {
-		format(path, "/ram/%s", swap_devices[device]);
-		fd = open(path, O_RDWR | O_CREAT);
-		fill_swap_file(fd, pages * page_size);
-		attach_loop(swap_path(path, device), fd);
+	} else if (*swap_devices[device] == 'l') {
+		make_loop(swap_devices[device], pages * page_size);
+	} else if (*swap_devices[device] == 'z') {
+		format(path, "/sys/block/%s/disksize", swap_devices[device]);
+		echo(path, "%d", (int)(pages * page_size));
 	}
 	fd = open(swap_path(path, device), O_RDWR);
 	sys(pwrite, fd, header, sizeof(header), 1024);
@@ -289,17 +327,20 @@ static u64 huge_flag(void)
 static long create_file(const struct call *setup)
 {
 	int flags = MFD_ALLOW_SEALING | (setup->hugetlb ? MFD_HUGETLB | huge_flag() : 0);
+	const char *path = setup->file == ARG_FILE_LARGE_BLOCKS ? LARGE_BLOCKS "file" : DISK "file";
+	int text = setup->file == ARG_FILE_TEXT;
 	long result;
 
+	shared->direct_file = setup->file && !text ? open(path, O_RDWR | O_CREAT | O_DIRECT) : -1;
 	shared->file =
-		setup->file ? open(DISK_FILE, O_RDWR | O_CREAT) : sys(memfd_create, "file", flags);
+		setup->file ? open(path, O_RDWR | O_CREAT) : sys(memfd_create, "file", flags);
 	result = status(shared->file) ?: sys(ftruncate, shared->file, position_of(setup->pages));
-	if (setup->file == ARG_FILE_TEXT) {
+	if (text) {
 		sys(close, shared->file);
-		shared->file = open(DISK_FILE, O_RDONLY);
+		shared->file = open(path, O_RDONLY);
 	}
 	if (setup->file)
-		sys(unlinkat, AT_FDCWD, DISK_FILE);
+		sys(unlinkat, AT_FDCWD, path);
 	if (setup->sealed)
 		result = result ?: sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_SHRINK);
 	return result;
@@ -375,8 +416,6 @@ static void settle(void)
 	sys(swapoff, path);
 	/* kfree_rcu() batches for five seconds. */
 	sleep(0, 6L * SECOND);
-	flush("/sys/kernel/slab/vm_area_struct/shrink");
-	flush("/sys/kernel/slab/maple_node/shrink");
 	flush(VM "stat_refresh");
 }
 
@@ -404,13 +443,13 @@ static void create_source(void)
 	u64 *copied;
 
 	source_fd = open("/ram/source", O_RDWR | O_CREAT);
-	sys(ftruncate, source_fd, page_size + SOURCE_SIZE);
-	source = (u8 *)sys(mmap, 0, page_size + SOURCE_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED,
+	sys(ftruncate, source_fd, page_size + largest_range());
+	source = (u8 *)sys(mmap, 0, page_size + largest_range(), PROT_READ | PROT_WRITE, MAP_SHARED,
 	                   source_fd);
 	for (int value = 0; value < TORN; value++)
 		((struct granule *)source)[value] = granule_of(value);
 	copied = (u64 *)(source + page_size);
-	for (u64 i = 0; i < SOURCE_SIZE / sizeof(*copied); i++)
+	for (u64 i = 0, words = largest_range() / sizeof(*copied); i < words; i++)
 		copied[i] = COPIED * (~0UL / 0xff);
 }
 
@@ -498,14 +537,19 @@ static void prepare_system(void)
 		echo(settings[i][0], settings[i][1]);
 	commit_memory();
 	read_number("/sys/class/zram-control/hot_add", "");
+	read_number("/sys/class/zram-control/hot_add", "");
+	make_loop("loop5", SWAP_FILE_SIZE);
+	echo("/sys/block/zram2/backing_dev", "/dev/loop5");
+	attach_loop("/dev/loop4", open("/large-blocks.img", O_RDWR));
 	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
 	/* Swap on a rotating disk has an allocator of its own. */
 	echo("/sys/block/loop3/queue/rotational", "1");
 	apply_user_settings(&shared->init);
-	echo("/sys/block/zram0/disksize", "%d", SWAP_SIZE);
-	echo("/sys/block/zram1/disksize", "%d", 2 * (int)page_size);
-	mount("/dev/loop3", "/disk", "ext2");
+	mount("/dev/loop3", "/disk", "ext4");
+	mount("/dev/loop4", "/large-blocks", "ext4");
 	create_source();
+	scratch_fd = open(DISK "scratch", O_RDWR | O_CREAT | O_DIRECT);
+	sys(pwrite, scratch_fd, shared->buffers, 2 * page_size);
 	warm_up();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);

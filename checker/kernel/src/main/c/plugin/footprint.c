@@ -13,7 +13,6 @@
 #include "state.h"
 
 enum {
-	MAX_TOUCHES = 1 << 15,
 	RECENT = 1 << 12,
 	INTERRUPTS_MASKED = 1 << 7,
 	/* The places of the two interrupt vectors in their table, and its size. */
@@ -74,7 +73,7 @@ static void on_access(unsigned int cpu, u32 access, u64 va, void *data)
 	enum context context;
 	int atomic;
 
-	if (!recording)
+	if (!recording || count == MAX_TOUCHES)
 		return;
 	context = state_context();
 	atomic = context != PREEMPTIBLE || read_register(PSTATE) & INTERRUPTS_MASKED;

@@ -28,6 +28,7 @@ enum {
 	MAX_BLOCKS = 1 << 19,
 	MAX_FRAMES = 24,
 	MAX_FD = 64,
+	MAX_FILLED = 192 << 20,
 	MAX_PTES = 16384,
 	MAX_POINTS = 8192,
 	BOOT_PERIODS = 40,
@@ -143,16 +144,18 @@ u64 read_register(int which)
 	return which == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
 }
 
-/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. */
+/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. Of a large node
+ * it fills the part that the kernel uses first, so that the rest costs the host no memory. */
 static void fill_holes(int fd)
 {
 	static u8 pattern[1 << 18];
+	u64 end = node_size < MAX_FILLED ? node_size : MAX_FILLED;
 	long hole = 0;
 
 	memset(pattern, STALE_DATA, sizeof(pattern));
-	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && (u64)hole < node_size) {
+	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && (u64)hole < end) {
 		long data = lseek(fd, hole, SEEK_DATA);
-		u64 size = (data < 0 ? node_size : (u64)data) - hole;
+		u64 size = (data < 0 ? end : (u64)data) - hole;
 		long written =
 			pwrite(fd, pattern, size < sizeof(pattern) ? size : sizeof(pattern), hole);
 

@@ -7,11 +7,11 @@ import java.util.Locale;
 public enum Arg {
     MM("the calling process", "A B C"),
     CHILD("the new process", "A B C"),
-    VA("the first page, counted from the start of the test range", 0, 4095),
-    OFF("the first page in the file", 0, 4095),
-    LEN("the number of pages, by default 1", 1, 4096),
-    TO("the first page of the destination", 0, 4095),
-    GROW("the pages that mremap() adds", 0, 4095),
+    VA("the first page, counted from the start of the test range", 0, 8191),
+    OFF("the first page in the file", 0, 8191),
+    LEN("the number of pages, by default 1", 1, 8192),
+    TO("the first page of the destination", 0, 8191),
+    GROW("the pages that mremap() adds", 0, 8191),
     DONTUNMAP("MREMAP_DONTUNMAP"),
     PROT("the protection, by default read and write", "rw ro none"),
     MTE("PROT_MTE"),
@@ -27,6 +27,7 @@ public enum Arg {
     DATA("the byte that fills a granule", 0, Content.TORN - 1),
     TAG("the MTE tag", 0, Content.TAGS - 1),
     VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
+    IO("the I/O is buffered, O_DIRECT on the whole page, or RWF_DONTCACHE", "buffered direct dontcache"),
     MODE("the userfaultfd mode", "missing wp missing+wp minor"),
     /** The registration ends the mode for write protection, which some kernels refuse. */
     ENDS_WP("the range may be in WP mode before"),
@@ -43,21 +44,24 @@ public enum Arg {
             "ksm-zero-pages ksm-per-node ksm-sharing thp-zero-page thp-defrag"
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
                     + " hugetlb-pool"),
-    VIEW("what is reported: three pages, the process's VMAs, or the system's counters", "pages process system"),
+    VIEW(
+            "what is reported: three pages, the process's VMAs, the system's counters, or the file's holes",
+            "pages process system file"),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
-    PAGES("the size of the test range and of the program's file", 1, 4096),
-    BELOW("the pages of the range below a page table boundary", 0, 4095),
+    PAGES("the size of the test range and of the program's file", 1, 8192),
+    BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
     /** The range starts at address 0, where arithmetic on addresses wraps. It has at most 32 base pages. */
     LOW("the test range starts at address 0"),
     TAGGED("system calls get tagged pointers"),
-    FILE("the file is a memfd, or on ext2; text is mapped executable", "memfd disk text"),
+    /** On {@code large-blocks} a block has 64 KB, which gives the page cache a minimum folio order. */
+    FILE("the file is a memfd, or on ext4; text is mapped executable", "memfd disk text large-blocks"),
     /** If not 0, the pages of a memfd lie around byte 2 to the power of this, as those of the range lie around its boundary. */
     ORIGIN("the file's pages lie around byte 2 to the power of this", 0, 62),
     SEALED("the memfd has F_SEAL_SHRINK"),
-    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, or a zram that reuses its only slot. */
-    SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot"),
+    /** The swap device: synchronous (zram, brd), asynchronous (loop), one that soon is full, a file, a zram that reuses its only slot, or one with a backing device. */
+    SWAP("the swap device; tiny (loop) and one-slot (zram) fill up", "zram brd loop tiny file one-slot zram-backed"),
     ORDER("the folio order", 0, 13),
     SMALLER("all smaller folio orders are enabled too"),
     ZSWAP("zswap is enabled"),
@@ -69,7 +73,7 @@ public enum Arg {
     /** With 2, the second thread of a race has its own CPU and TLB, and can run while the first holds a spinlock. */
     CPUS("the second thread of a race has its own CPU", 1, 2),
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
-    KMEM("kernel memory is charged to the cgroup: no cgroup.memory=nokmem"),
+    KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
     /**
      * The program may make calls and races that the specification does not define. What it reads is not judged, but
      * the kernel must not crash, stall or leak.
@@ -83,10 +87,12 @@ public enum Arg {
     ERROR("the call must fail with this error", "none EPERM ENOMEM EACCES EFAULT EINVAL"),
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
-    DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000);
+    DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
+    /** The second preemption of a race. It has no effect on a call outside the second thread, or with two CPUs. */
+    RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000);
 
     /** Every call but the setup takes these. */
-    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY);
+    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME);
 
     private final String meaning;
     private final int min;

@@ -9,7 +9,7 @@ enum CallFlag {
     FILLS,
     /** The kernel copies the granule with several instructions, so another access can tear it. */
     TEARS,
-    /** A pipe or dma-buf holds the page itself, so it shows what is written after the page has left the file. */
+    /** A pipe, a dma-buf or a bio holds the page itself, and uses it after another call may have replaced it. */
     HOLDS_PAGE,
     /** The access goes through the process's KVM guest, which has one vCPU. */
     BY_GUEST,

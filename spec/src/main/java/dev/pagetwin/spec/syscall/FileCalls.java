@@ -8,10 +8,9 @@ import java.util.function.UnaryOperator;
 
 /** Calls on the program's file. Dropping a page resets data and tags; writing or zeroing bytes leaves the tags alone. */
 final class FileCalls {
-    /** {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range}). */
-    static final Rule PUNCH = Rule.changing(
-            (memory, call) -> !memory.setup().has(Arg.FILE),
-            (memory, call) -> cut(memory, call, call.len(), page -> punched(memory, page)));
+    /** {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range}, {@code ext4_punch_hole}). */
+    static final Rule PUNCH =
+            Rule.changing(Rule.ALWAYS, (memory, call) -> cut(memory, call, call.len(), page -> punched(memory, page)));
 
     /** Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}). */
     static final Rule TRUNCATE = Rule.changing(
@@ -24,10 +23,9 @@ final class FileCalls {
 
     /** {@code MADV_REMOVE}: punches out the pages that a range maps. */
     static final Rule REMOVE = Rule.changing(
-            PUNCH.precondition().and(Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED))),
-            FileCalls::remove);
+            Rule.every(vma -> vma.shared() && vma.has(Flag.WRITE) && !vma.has(Flag.LOCKED)), FileCalls::remove);
 
-    static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read);
+    static final Rule READ = Rule.observing(Rule.ALWAYS, FileCalls::read).limitedTo(FileCalls::ioIsPossible);
 
     static final Rule SPLICE = Rule.observing(Rule::notHugetlb, FileCalls::read);
 
@@ -37,11 +35,18 @@ final class FileCalls {
             (memory, call, seen) -> read(memory, call, new Observation(seen.result(), seen.pages(), true)));
 
     static final Rule WRITE = Rule.observing(
-            Rule::notHugetlb,
-            (memory, call, seen) ->
-                    succeeded(call, seen) ? memory.writeFile(call.get(Arg.OFF), 1, Writes.change(call, 0)) : memory);
+                    Rule::notHugetlb,
+                    (memory, call, seen) -> succeeded(call, seen)
+                            ? memory.writeFile(call.get(Arg.OFF), 1, Writes.change(call, 0))
+                            : memory)
+            .limitedTo(FileCalls::ioIsPossible);
 
     private FileCalls() {}
+
+    /** Only a file on disk has other I/O than buffered. A direct write that fails may have reached the disk. */
+    private static boolean ioIsPossible(Memory memory, Call call) {
+        return !call.has(Arg.IO) || memory.setup().has(Arg.FILE) && Rule.noInjection(memory, call);
+    }
 
     private static Memory cut(Memory memory, Call call, int len, UnaryOperator<Page> mapper) {
         int offset = call.get(Arg.OFF);

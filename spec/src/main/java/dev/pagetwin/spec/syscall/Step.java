@@ -115,6 +115,10 @@ public record Step(List<Call> calls) {
 
     /** Whether one call passes through a state that the other could see, and that no order of the two explains. */
     private static boolean exposesIntermediateState(Call call, Call other) {
+        // open(2) promises no coherence between O_DIRECT and a mapping that is used at the same time.
+        if (call.type() == CallType.FILE_WRITE && call.is(Arg.IO, "direct")) {
+            return true;
+        }
         if (other.type().invisible()) {
             return false;
         }

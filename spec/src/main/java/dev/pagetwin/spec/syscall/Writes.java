@@ -15,6 +15,9 @@ final class Writes {
     /** Through {@code /proc/self/mem}. Whether that overrides the protection depends on the config. */
     static final Rule MEM_WRITE = STORE.limitedTo(Rule.every(vma -> vma.permits(Flag.WRITE)));
 
+    /** An {@code O_DIRECT} read from disk. The device writes all data of the page, and no tag. */
+    static final Rule DIRECT_READ = STORE.limitedTo(Rule::noInjection).limitedTo(Rule::notHugetlb);
+
     static final Rule STG = STORE.limitedTo(Rule.every(vma -> !vma.mapped() || vma.has(Flag.MTE)));
 
     /** {@code PTRACE_POKEMTETAGS} ({@code __access_remote_tags}). */
@@ -54,6 +57,10 @@ final class Writes {
 
     /** What a call stores into its i-th page. */
     static UnaryOperator<Content> change(Call call, int i) {
+        if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
+            return content -> content.with(
+                    Field.DATA, 0, Content.GRANULES, at -> at == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
+        }
         boolean tags = call.type().takes(Arg.TAG);
         boolean byGranule = call.is(Arg.VARY, "by-granule");
         int first = call.get(tags ? Arg.TAG : Arg.DATA) + (call.has(Arg.VARY) ? i : 0);

@@ -39,6 +39,11 @@ class OracleTest {
             vm.read | data 5 | ERROR | WRONG_FAULT
             mem.write data=7; mem.read | data 7 | data 5 | WRONG_DATA
             mem.write data=7; ldg | tag 3 | tag 0 | LOST_TAGS
+            direct.write | data 5 | data 0 | LOST_DATA
+            direct.read granule=1 data=7; load granule=1 | data 7 | data 0 | LOST_DATA
+            direct.read granule=1 data=7; load | data 0 | data 5 | WRONG_DATA
+            direct.read data=7; ldg | tag 3 | tag 0 | LOST_TAGS
+            mprotect prot=ro; direct.read data=7 | ERROR | ok | WRONG_FAULT
             mem.read | data 5 | ERROR | WRONG_FAULT
             mprotect prot=ro; ptrace.poke tag=7; ptrace.peek | tag 7 | tag 3 | WRONG_TAGS
             pin; dma data=7; unpin; load | data 7 | data 5 | WRONG_DATA
@@ -134,6 +139,7 @@ class OracleTest {
     private static final String ONLY_UNCHECKED = """
             uffd.poison
             uffd.close
+            hwpoison
             file.resize off=1
             file.seal
             remap-file-pages va=1
@@ -185,10 +191,22 @@ class OracleTest {
             file=disk; mmap | file=disk origin=32; mmap
             file=text unchecked=yes; mmap | file=text; mmap
             sealed=yes; punch | sealed=yes; truncate
+            file=disk; punch; file.read io=dontcache | pages=1; file.read io=dontcache
+            file=disk; file.write io=direct | file=disk; file.write io=direct fail-nth=1
+            file=disk; file.write race=1; sleep | file=disk; file.write io=direct race=1; sleep
+            hugetlb=4; direct.write | hugetlb=4; direct.read
             """)
     void theSetupLimitsWhatIsDefined(String defined, String undefined) {
         assertThat(program("setup " + defined).defined()).isEqualTo(program("setup " + defined));
         assertThat(program("setup " + undefined).defined()).isNotEqualTo(program("setup " + undefined));
+    }
+
+    @Test
+    void aDirectWriteToTheFileReplacesItsPage() throws Violation {
+        String calls =
+                "setup file=disk; mmap map=shared; store data=5; file.write granule=1 data=7 io=direct; load: data ";
+        judge(calls + 0);
+        assertThatThrownBy(() -> judge(calls + 5)).isInstanceOf(Violation.class);
     }
 
     @Test

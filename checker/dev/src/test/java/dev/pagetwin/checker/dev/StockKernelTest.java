@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -93,6 +94,49 @@ class StockKernelTest {
             runner.run(Program.parse(PROGRAM));
             runner.vm().settle();
             assertThat(read(runner, "/proc/vmstat").lines()).contains("nr_inactive_anon 0", "nr_active_anon 0");
+        }
+    }
+
+    @Test
+    void directIoHolesAndZramWritebackReachTheirDevices() {
+        try (Runner runner = boot()) {
+            Outcome outcome =
+                    runner.run(Program.parse("setup pages=3 file=disk swap=zram-backed; mmap map=shared; store data=1;"
+                            + " file.read io=direct; file.write data=2 io=direct; load; punch; load;"
+                            + " mmap va=1 mte=yes; stg va=1 tag=3; direct.read va=1 data=4; direct.write va=1;"
+                            + " madvise.pageout va=1; zram.writeback; read va=1"));
+            assertThat(outcome.failures()).isEmpty();
+            assertThat(outcome.judged()).isEqualTo(14);
+            assertThat(read(runner, "/sys/block/zram2/bd_stat")).matches("\\d+ +1 +[1-9]");
+        }
+    }
+
+    @Test
+    void aMemoryHogSwapsAndSurvives() {
+        try (Runner runner = boot()) {
+            Trace trace = runner.run(Program.parse("setup; memory-hog")).trace();
+            assertThat(Objects.requireNonNull(trace.completion(1)).seen().result())
+                    .isZero();
+            assertThat(read(runner, "/proc/vmstat")
+                            .lines()
+                            .filter(line -> line.matches("pgsteal_(anon|direct) [1-9]\\d+")))
+                    .hasSize(2);
+        }
+    }
+
+    /** The first call ends after the second unless it gets the CPU back. */
+    @Test
+    void aSecondPreemptionLetsTheFirstCallFinish() {
+        try (Runner runner = boot()) {
+            for (int resume : List.of(0, 20_000)) {
+                Trace trace = runner.run(Program.parse(
+                                "setup pages=128; mmap len=128; madvise.populate-write len=64 race=1 delay=20000;"
+                                        + " madvise.populate-write va=64 len=64 resume=" + resume))
+                        .trace();
+                assertThat(Objects.requireNonNull(trace.completion(2)).end()
+                                < Objects.requireNonNull(trace.completion(3)).end())
+                        .isEqualTo(resume > 0);
+            }
         }
     }
 

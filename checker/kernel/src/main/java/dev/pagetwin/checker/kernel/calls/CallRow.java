@@ -59,7 +59,7 @@ public record CallRow(
         UNOBSERVABLE,
         /** It works on all of the machine's memory. So what it counts and costs depends on where the boot has put things. */
         MACHINE_WIDE,
-        /** Which pages it takes depends on that too, so nothing that follows it is compared with the base. */
+        /** Which pages it takes depends on that too, so only its result is compared with the base. */
         NOT_COMPARED,
         READS_DATA,
         READS_TAGS
@@ -73,6 +73,8 @@ public record CallRow(
         HANDLER,
         POOL,
         DISK,
+        /** Its zram has a backing device. */
+        BACKED,
         LARGE_FOLIOS,
         PMD,
         /** It maps the file. */
@@ -95,6 +97,7 @@ public record CallRow(
                 case HANDLER -> setup.has(Arg.HANDLER);
                 case POOL -> setup.has(Arg.POOL);
                 case DISK -> setup.has(Arg.FILE);
+                case BACKED -> setup.is(Arg.SWAP, "zram-backed");
                 case LARGE_FOLIOS -> setup.has(Arg.ORDER);
                 case PMD -> setup.get(Arg.ORDER) == pmdOrder;
                 case FILES -> files;

@@ -20,6 +20,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
     /** The end of the reason for a feature whose calls succeed, but raise no counter. */
     public static final String NO_EFFECT = " does not rise";
 
+    private static final int MAX_DISK_FILE = 4 << 20;
+
     /** A value of {@link Arg#SWAP} that works, if any does. */
     public String anySwapDevice() {
         return has(Feature.ZRAM) ? "zram" : has(Feature.BRD) ? "brd" : "loop";
@@ -48,6 +50,19 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
 
     public int pmdOrder() {
         return Integer.numberOfTrailingZeros(pageSize / Long.BYTES);
+    }
+
+    /** Puts in the folio orders {@code CONT} of a contpte block and {@code PMD}, and the pages {@code HUGE} of a PMD. */
+    public String resolve(String program) {
+        return program.replace("CONT+1", "" + (contOrder() + 1))
+                .replace("CONT", "" + contOrder())
+                .replace("PMD", "" + pmdOrder())
+                .replace("HUGE", "" + (1 << pmdOrder()));
+    }
+
+    /** Whether all pages of a program's file fit on the guest's disk. */
+    public boolean fitsDisk(Call setup) {
+        return !setup.has(Arg.FILE) || (long) setup.get(Arg.PAGES) * pageSize <= MAX_DISK_FILE;
     }
 
     /** A missing feature that a call needs, or null. */

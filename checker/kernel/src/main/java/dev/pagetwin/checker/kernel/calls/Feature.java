@@ -33,6 +33,10 @@ public final class Feature implements Comparable<Feature> {
             BRD,
             LOOP,
             of("swap on a file", "setup swap=file; mmap", word(Arg.SWAP, "file")),
+            of(
+                    "zram writeback",
+                    "setup swap=zram-backed; mmap; store data=1; madvise.pageout; zram.writeback",
+                    word(Arg.SWAP, "zram-backed")),
             MTE,
             MTHP,
             THP,
@@ -43,6 +47,14 @@ public final class Feature implements Comparable<Feature> {
                     "setup hugetlb=CONT; mmap mte=yes",
                     arg(Arg.MTE).and(use -> use.setup().has(Arg.HUGETLB))),
             of("files on disk", "setup file=disk; mmap map=shared", arg(Arg.FILE)),
+            of(
+                    "a minimum folio order (ext4 with 64 KB blocks)",
+                    "setup file=large-blocks; mmap map=shared",
+                    word(Arg.FILE, "large-blocks")),
+            of(
+                    "RWF_DONTCACHE",
+                    "setup file=disk; file.write io=dontcache; file.read io=dontcache",
+                    word(Arg.IO, "dontcache")),
             DEVICE,
             of("mappings at address 0", "setup low=yes; mmap; uffd.register", arg(Arg.LOW)),
             of("udmabuf", "setup sealed=yes; file.write; file.udmabuf", arg(Arg.SEALED)),
@@ -52,8 +64,8 @@ public final class Feature implements Comparable<Feature> {
             UFFD_ENDS_WP,
             of(
                     "THP for read-only files",
-                    "setup pages=512 order=PMD file=text unchecked=yes;"
-                            + " mmap len=512 map=private prot=ro populate=yes; collapse len=512",
+                    "setup pages=HUGE order=PMD file=text unchecked=yes;"
+                            + " mmap len=HUGE map=private prot=ro populate=yes; collapse len=HUGE",
                     word(Arg.FILE, "text")),
             MEMCG,
             of("MGLRU", "setup mglru=yes; mmap", arg(Arg.MGLRU)),
@@ -102,7 +114,7 @@ public final class Feature implements Comparable<Feature> {
         return text;
     }
 
-    /** A program, in which {@code CONT} and {@code PMD} stand for the folio orders of contpte and of a PMD mapping. */
+    /** A program with the placeholders of {@link Capabilities#resolve}. */
     public String probe() {
         return probe;
     }

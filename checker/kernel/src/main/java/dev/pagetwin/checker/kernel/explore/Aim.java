@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
@@ -16,6 +18,9 @@ import java.util.stream.Collectors;
 final class Aim {
     /** After so many misses and no hit, pages of some kind are taken not to lead into the patch. */
     private static final int MISSES = 8;
+
+    /** A slow call costs about as much as so many others. */
+    private static final int SLOWDOWN = 16;
 
     /** For each call, the ways through the patch that it has taken. */
     private final Map<Call, Set<Integer>> ways = new HashMap<>();
@@ -55,7 +60,7 @@ final class Aim {
         return hitOn.contains(pages) || missesOn.getOrDefault(pages, 0) < MISSES;
     }
 
-    private static Call kind(Call call) {
+    static Call kind(Call call) {
         Call kind = call;
         for (Arg place : List.of(Arg.MM, Arg.CHILD, Arg.VA, Arg.LEN, Arg.OFF, Arg.TO)) {
             kind = kind.with(place, place.min());
@@ -110,12 +115,17 @@ final class Aim {
 
     private double share(Call kind) {
         Set<Integer> own = ways.get(kind);
-        return own == null
+        double share = own == null
                 ? 1
                 : own.stream()
                         .sorted()
                         .mapToDouble(way -> 1.0 / callsByWay.getOrDefault(way, 1))
                         .sum();
+        return slow(kind) ? share / SLOWDOWN : share;
+    }
+
+    static boolean slow(Call call) {
+        return CallTable.row(call.type()).has(CallRow.Flag.SLOW);
     }
 
     /** A further stage starts with equal claims. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -34,15 +36,19 @@ public final class AimedSearch {
     /** The shares of the stages, in percent of what the earlier ones have left of the budget. */
     private static final int FIRST_LEAKS = 6;
 
+    private static final int SPECIAL_ROOTS = 15;
     private static final int OTHER_CALLS = 5;
     private static final int OTHER_CALLS_WITHOUT_HIT = 40;
-    private static final int SECOND_LEVEL = 30;
-    private static final int THIRD_LEVEL = 55;
+    private static final int SECOND_LEVEL = 35;
+    private static final int THIRD_LEVEL = 35;
     private static final int DEEPER = 20;
-    private static final int COMPARISON = 50;
+    private static final int COMPARISON = 60;
 
     /** In percent of the budget, and on top of it: with less, the other stages miss behaviour changes. */
-    private static final int RACES = 30;
+    private static final int RACES = 35;
+
+    /** In percent of a stage: the most that it spends on pages that have not led into the patch. */
+    private static final int UNLIKELY = 15;
 
     /** Entering a state costs as much as a few calls. */
     private static final int CALLS_PER_VISIT = 8;
@@ -69,6 +75,9 @@ public final class AimedSearch {
     /** The state after each transition that ran the patch. */
     private final Map<Transition, State> afterPatch = new LinkedHashMap<>();
 
+    /** The transitions that ran changed functions and no changed line, with their blocks there. */
+    private final Map<Transition, int[]> nearMisses = new LinkedHashMap<>();
+
     private long left;
 
     /**
@@ -80,6 +89,15 @@ public final class AimedSearch {
         /** With the default budget neither gets there. */
         static final int UNCOUNTED = 2;
     }
+
+    /**
+     * What the rest of a check contributes.
+     *
+     * @param interlude other tests, which find shallow bugs sooner than the deeper levels. It runs after the first, gets
+     *     short programs for different ways through the patch, and says whether to go on.
+     * @param incomplete whether these instructions leave changed lines that are worth more search
+     */
+    public record Others(Predicate<List<Program>> interlude, Predicate<BitSet> incomplete) {}
 
     public AimedSearch(Kernels kernels, Engine engine, Explorer.Triage triage, Explorer.Monitor monitor, Plan plan) {
         this.kernels = kernels;
@@ -94,14 +112,12 @@ public final class AimedSearch {
      * Searches until a new failure, a stop or the end of the budget. Call it once.
      *
      * @param ofBase runs jobs on the base alone
-     * @param interlude other tests, which find shallow bugs sooner than the deeper levels. It runs after the first, gets
-     *     short programs for different ways through the patch, and says whether to go on.
      */
-    public Exploration search(List<Root> roots, Engine ofBase, Predicate<List<Program>> interlude) {
+    public Exploration search(List<Root> roots, Engine ofBase, Others others) {
         graph.start(roots, Checks.JUDGE);
         List<Level> levels;
         try (Races races = new Races(kernels, graph)) {
-            levels = levels(ofBase, interlude, races);
+            levels = levels(ofBase, others, races);
         }
         if (kernels.compared()) {
             compare();
@@ -109,15 +125,12 @@ public final class AimedSearch {
         return graph.finish(levels, left);
     }
 
-    private List<Level> levels(Engine ofBase, Predicate<List<Program>> interlude, Races races) {
-        monitor.stage(0.2);
-        List<Level> levels = new ArrayList<>();
-        Sweep first = new Sweep(graph.states(), state -> calls(state, any -> true), 8 * CALLS_PER_VISIT, aim);
-        levels.add(run(1, first, Plan.UNCOUNTED * plan.budget(), true));
+    private List<Level> levels(Engine ofBase, Others others, Races races) {
+        List<Level> levels = new ArrayList<>(List.of(firstLevel(others.incomplete())));
         monitor.stage(0.03);
-        left = plan.budget() - graph.checkLeaks(plan.budget() * FIRST_LEAKS / 100);
+        left -= graph.checkLeaks(plan.budget() * FIRST_LEAKS / 100);
         race(races, 3);
-        if (!graph.ended() && !interlude.test(waysIntoPatch())) {
+        if (!graph.ended() && !others.interlude().test(waysIntoPatch())) {
             graph.end();
         }
         StateMap map = new StateMap(ofBase, graph, monitor, Plan.UNCOUNTED * plan.budget());
@@ -139,6 +152,57 @@ public final class AimedSearch {
         race(races, 1);
         // Without the whole map, no level after the first can be called complete.
         return map.complete() ? levels : levels.subList(0, 1);
+    }
+
+    /** Special roots get the types of call that are new there or have run the patch, or all if it has hardly run. */
+    private Level firstLevel(Predicate<BitSet> incomplete) {
+        Map<Boolean, List<State>> bySpecial = graph.states().stream()
+                .collect(Collectors.partitioningBy(state -> state.root().special()));
+        monitor.stage(0.2);
+        Sweep first = new Sweep(
+                bySpecial.getOrDefault(false, List.of()), state -> calls(state, any -> true), 8 * CALLS_PER_VISIT, aim);
+        Level level = run(1, first, Plan.UNCOUNTED * plan.budget(), true);
+        left = plan.budget();
+        Set<CallType> missing = EnumSet.noneOf(CallType.class);
+        graph.transitions().forEach(one -> missing.add(one.call().type()));
+        missing.removeAll(blocks.keySet());
+        nearMisses.keySet().forEach(one -> missing.remove(one.call().type()));
+        boolean all = !graph.ended() && (!unreachedFunctions().isEmpty() || incomplete.test(graph.coverage()));
+        int before = graph.size();
+        monitor.stage(0.08);
+        Sweep special = new Sweep(
+                bySpecial.getOrDefault(true, List.of()),
+                state -> calls(state, call -> all || !missing.contains(call.type())),
+                2 * CALLS_PER_VISIT,
+                aim);
+        run(1, special, all ? plan.budget() : plan.budget() * SPECIAL_ROOTS / 100, true);
+        left = all ? plan.budget() : left;
+        graph.count(Exploration.IN_SPECIAL_ROOTS, graph.size() - before);
+        aimAtUnreachedFunctions();
+        return level;
+    }
+
+    /** The changed functions in which no transition has run a changed line. */
+    private BitSet unreachedFunctions() {
+        BitSet unreached = (BitSet) kernels.around().clone();
+        BitSet ran = graph.coverage();
+        ran.and(kernels.marks());
+        for (int mark : ran.stream().toArray()) {
+            if (unreached.get(mark)) {
+                unreached.clear(unreached.previousClearBit(mark) + 1, unreached.nextClearBit(mark));
+            }
+        }
+        return unreached;
+    }
+
+    /** The calls that enter such a function are those that may run its changed lines in another state. */
+    private void aimAtUnreachedFunctions() {
+        BitSet unreached = unreachedFunctions();
+        nearMisses.forEach((transition, entered) -> {
+            if (IntStream.of(entered).anyMatch(unreached::get)) {
+                aim.hit(transition);
+            }
+        });
     }
 
     /** The rounds that are to come share what is left for races. */
@@ -173,12 +237,13 @@ public final class AimedSearch {
         return run(depth, new Sweep(takingTurns(shuffled), calls, CALLS_PER_VISIT, aim), left * percent / 100, true);
     }
 
-    /** The same states, with their roots taking turns. */
+    /** The same states, with their roots taking turns. A special root has every third. */
     static List<State> takingTurns(List<State> states) {
         Map<String, Integer> counts = new HashMap<>();
         Map<Integer, List<State>> turns = new TreeMap<>();
         for (State state : states) {
-            turns.computeIfAbsent(Novelty.count(counts, state.root().name()), any -> new ArrayList<>())
+            int turn = Novelty.count(counts, state.root().name());
+            turns.computeIfAbsent(state.root().special() ? 3 * turn : turn, any -> new ArrayList<>())
                     .add(state);
         }
         return turns.values().stream().flatMap(List::stream).toList();
@@ -188,8 +253,13 @@ public final class AimedSearch {
     private Level run(int depth, Sweep sweep, long budget, boolean aimed) {
         long start = graph.work();
         aim.restart();
-        while (graph.work() - start < budget && !graph.ended()) {
+        long limit = budget;
+        while (graph.work() - start < limit && !graph.ended()) {
             List<Job> jobs = sweep.next(JOBS_PER_ROUND, aimed && kernels.marked());
+            if (depth > 1 && sweep.onlyUnlikely()) {
+                limit = Math.min(limit, graph.work() - start + budget * UNLIKELY / 100);
+            }
+            long end = limit;
             if (jobs.isEmpty()) {
                 break;
             }
@@ -198,7 +268,7 @@ public final class AimedSearch {
                 sweep.done(job);
                 long spent = graph.work() - start;
                 graph.progress("depth " + depth, Math.max(spent, (long) (budget * sweep.share())), budget);
-                return spent < budget;
+                return spent < end;
             });
         }
         left -= graph.work() - start;
@@ -209,6 +279,9 @@ public final class AimedSearch {
         Transition transition = step.from(from);
         if (!transition.ranPatch() && kernels.marked()) {
             aim.miss(transition);
+            if (step.blocks().length > 0) {
+                nearMisses.put(transition, step.blocks());
+            }
             return;
         }
         aim.hit(transition);
@@ -258,12 +331,16 @@ public final class AimedSearch {
         long all = budget + plan.comparisons();
         List<Transition> order = Novelty.order(
                 graph.transitions().stream()
-                        .filter(one -> one.result() == Transition.Result.PASSED && Expander.comparable(one.program()))
+                        .filter(one ->
+                                one.result() == Transition.Result.PASSED || one.result() == Transition.Result.ABANDONED)
+                        .filter(one -> Expander.comparable(one.from().path()))
                         .filter(one -> one.ranPatch()
                                 || !kernels.marked()
                                 || one.from().depth() < 0)
                         .toList(),
-                one -> ranNewCode.contains(one.key()) || one.from().depth() < 0);
+                one -> ranNewCode.contains(one.key())
+                        || !one.passed()
+                        || one.from().depth() < 0);
         monitor.stage(0.25);
         for (int i = 0; i < order.size() && graph.work() - start < all && !graph.ended(); ) {
             Map<State, List<Call>> byState = new LinkedHashMap<>();

@@ -120,7 +120,13 @@ final class Alphabet {
     /** A call applies where random programs would draw it. One on the file or the system needs only one caller. */
     private boolean applies(CallRow row, int mm) {
         CallType type = row.type();
-        Set<Condition> conditions = Condition.of(root.setup(), kernel.pmdOrder(), usesFile(), true, false, false);
+        Set<Condition> conditions = Condition.of(
+                root.setup(),
+                kernel.pmdOrder(),
+                usesFile(),
+                true,
+                false,
+                root.mmap().has(Arg.WIDE));
         if (root.hasGuest()) {
             conditions.add(Condition.GUEST);
         }
@@ -139,7 +145,7 @@ final class Alphabet {
         return mapsFile(root.mmap());
     }
 
-    private static boolean mapsFile(Call mmap) {
+    static boolean mapsFile(Call mmap) {
         return mmap.is(Arg.MAP, "shared") || mmap.is(Arg.MAP, "private");
     }
 

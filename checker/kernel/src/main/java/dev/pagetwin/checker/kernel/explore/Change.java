@@ -3,15 +3,19 @@ package dev.pagetwin.checker.kernel.explore;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.observe.Observable.Category;
+import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * A behaviour change: the transitions in which one observable differs from the base.
@@ -28,11 +32,28 @@ public record Change(
      */
     public record All(List<Change> changes, int timed) {}
 
-    /** Identifies the change across runs. */
-    public String signature() {
+    /** Whether only a race shows it. Its example then ends with the second call of that race. */
+    public boolean inRace() {
+        return example.program().uses(Arg.RACE);
+    }
+
+    /** An observable that differs without a race differs in races too, which says nothing new. */
+    static List<Change> withRaces(List<Change> sequential, List<Change> inRaces) {
+        Set<String> known = new HashSet<>();
+        sequential.forEach(change -> known.addAll(change.names()));
+        return Stream.concat(sequential.stream(), inRaces.stream().filter(change -> !known.containsAll(change.names())))
+                .toList();
+    }
+
+    private SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>(others);
         names.add(difference.observable().name());
-        return "behaviour change: " + String.join(", ", names);
+        return names;
+    }
+
+    /** Identifies the change across runs. */
+    public String signature() {
+        return "behaviour change" + (inRace() ? " in a race: " : ": ") + String.join(", ", names());
     }
 
     /**

@@ -5,9 +5,12 @@ import dev.pagetwin.checker.kernel.vm.Footprint.Touch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The shared memory that a call uses. Two calls conflict where both touch a location and one of them writes it. */
 final class Conflicts {
@@ -20,6 +23,7 @@ final class Conflicts {
     private static final int NEVER = Integer.MAX_VALUE;
 
     private final KernelCode.Instructions code;
+    private final boolean complete;
     private final List<Touch> touches = new ArrayList<>();
     private final Map<Long, Use> uses = new HashMap<>();
 
@@ -32,6 +36,7 @@ final class Conflicts {
         int writes = NEVER;
         int locks = NEVER;
         int locksForItself = NEVER;
+        int spins = NEVER;
 
         Use(boolean blind, int touches) {
             this.blind = blind;
@@ -45,8 +50,9 @@ final class Conflicts {
      * @param time in instructions from the start of the call
      * @param site identifies the code of the earlier access
      * @param splitsLocation whether one location conflicts both before and after it, as a check and its use do
+     * @param locations those of the conflicts just before and after it
      */
-    record Point(int time, long site, boolean splitsLocation) {}
+    record Point(int time, long site, boolean splitsLocation, List<Long> locations) {}
 
     /**
      * Memory that bookkeeping writes first is left out. Two calls that start in one state get the same pages and objects
@@ -54,6 +60,7 @@ final class Conflicts {
      */
     Conflicts(Footprint footprint, KernelCode.Instructions code) {
         this.code = code;
+        this.complete = footprint.complete();
         Map<Long, Boolean> claimed = new HashMap<>();
         for (Touch touch : footprint.touches()) {
             boolean bookkeeping = code.is(KernelCode.BOOKKEEPING, touch.instruction())
@@ -76,6 +83,7 @@ final class Conflicts {
         use.writes = Math.min(use.writes, touch.writes() ? index : NEVER);
         boolean exclusive = code.is(KernelCode.LOCK, touch.instruction());
         use.locksForItself = Math.min(use.locksForItself, exclusive ? index : NEVER);
+        use.spins = Math.min(use.spins, code.is(KernelCode.SPIN_LOCK, touch.instruction()) ? index : NEVER);
         use.locks =
                 Math.min(use.locks, exclusive || code.is(KernelCode.SHARED_LOCK, touch.instruction()) ? index : NEVER);
     }
@@ -87,7 +95,7 @@ final class Conflicts {
      * @param throughMmu whether the rival is a memory access. That reads the page tables, and does not need the kernel.
      */
     List<Point> points(Conflicts rival, boolean throughMmu) {
-        List<Touch> conflicts = conflictsWith(rival, throughMmu);
+        List<Touch> conflicts = conflictsWith(rival, throughMmu, false);
         if (throughMmu && !conflicts.isEmpty()) {
             // Whatever the call does after its last conflict may still concern the page.
             conflicts.add(touches.get(touches.size() - 1));
@@ -105,10 +113,15 @@ final class Conflicts {
                 open.add(touch.location());
             }
             if (conflicts.get(i + 1).section() != touch.section()) {
-                long site = (long) touch.caller() << Integer.SIZE | touch.instruction();
-                if (touch.time() != Footprint.NO_TIME && Novelty.count(turns, site) <= POINTS_PER_SITE) {
+                if (touch.time() != Footprint.NO_TIME && Novelty.count(turns, site(touch)) <= POINTS_PER_SITE) {
                     // An interrupt anywhere in a section preempts the thread at its end.
-                    points.add(new Point((conflicts.get(first).time() + touch.time()) / 2, site, !open.isEmpty()));
+                    points.add(new Point(
+                            (conflicts.get(first).time() + touch.time()) / 2,
+                            site(touch),
+                            !open.isEmpty(),
+                            conflicts.subList(first, i + 2).stream()
+                                    .map(Touch::location)
+                                    .toList()));
                 }
                 first = i + 1;
             }
@@ -116,8 +129,58 @@ final class Conflicts {
         return points;
     }
 
-    /** A rival gets only as far as the first sleeping lock that this call holds against it. */
-    private List<Touch> conflictsWith(Conflicts rival, boolean throughMmu) {
+    /**
+     * The further moments at which a rival on another CPU can come in: after each conflict in a section. Only what it does
+     * without the locks that are held there counts.
+     */
+    List<Point> pointsInSections(Conflicts rival, boolean throughMmu) {
+        Map<Touch, Touch> next = new IdentityHashMap<>();
+        for (int i = 0; i + 1 < touches.size(); i++) {
+            next.put(touches.get(i), touches.get(i + 1));
+        }
+        List<Point> points = new ArrayList<>();
+        Map<Long, Integer> turns = new HashMap<>();
+        for (Touch touch : conflictsWith(rival, throughMmu, true)) {
+            Touch after = next.get(touch);
+            if (after != null
+                    && after.section() == touch.section()
+                    && touch.time() != Footprint.NO_TIME
+                    && Novelty.count(turns, site(touch)) <= POINTS_PER_SITE) {
+                // A later write to the same location is no touch of its own, so the window may close soon.
+                int time = Math.min(touch.time() + 2, after.time() - 1);
+                points.add(new Point(time, site(touch), true, List.of(touch.location())));
+            }
+        }
+        return points;
+    }
+
+    /** The time of one access in each section, whatever the rival. Null if some are not known. */
+    @Nullable
+    List<Integer> sections() {
+        Set<Integer> seen = new HashSet<>();
+        return !complete
+                ? null
+                : touches.stream()
+                        .filter(touch -> seen.add(touch.section()))
+                        .map(Touch::time)
+                        .toList();
+    }
+
+    /** For each location, the least value that a function has at the times of its accesses. */
+    Map<Long, Integer> leastByLocation(IntUnaryOperator ofTime) {
+        Map<Long, Integer> least = new HashMap<>();
+        touches.forEach(touch -> least.put(
+                touch.location(),
+                Math.min(least.getOrDefault(touch.location(), NEVER), ofTime.applyAsInt(touch.time()))));
+        return least;
+    }
+
+    private static long site(Touch touch) {
+        return (long) touch.caller() << Integer.SIZE | touch.instruction();
+    }
+
+    /** A rival gets only as far as the first sleeping lock that this call holds against it, or also the first spinlock. */
+    private List<Touch> conflictsWith(Conflicts rival, boolean throughMmu, boolean spinlocks) {
         List<Touch> conflicts = new ArrayList<>();
         Map<Long, Integer> barriers = new HashMap<>();
         int reach = NEVER;
@@ -133,8 +196,13 @@ final class Conflicts {
             }
             boolean exclusive = code.is(KernelCode.LOCK, touch.instruction());
             boolean locks = exclusive || code.is(KernelCode.SHARED_LOCK, touch.instruction());
-            if (locks || code.is(KernelCode.UNLOCK, touch.instruction())) {
-                barriers.put(touch.location(), exclusive ? theirs.locks : locks ? theirs.locksForItself : NEVER);
+            boolean spins = spinlocks && code.is(KernelCode.SPIN_LOCK, touch.instruction());
+            boolean unlocks = code.is(KernelCode.UNLOCK, touch.instruction())
+                    || spinlocks && code.is(KernelCode.SPIN_UNLOCK, touch.instruction());
+            if (locks || spins || unlocks) {
+                barriers.put(
+                        touch.location(),
+                        spins ? theirs.spins : exclusive ? theirs.locks : locks ? theirs.locksForItself : NEVER);
                 reach = barriers.values().stream()
                         .mapToInt(Integer::intValue)
                         .min()

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.kernel.explore.Expansion.Reached;
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
 import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
+import dev.pagetwin.checker.kernel.explore.Transition.Way;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
@@ -22,8 +23,10 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Makes calls in a state, on a kernel and on its base. Each result is a function of its arguments. Not thread-safe. */
@@ -32,14 +35,14 @@ final class Expander implements AutoCloseable {
     private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");
 
     private final Capabilities kernel;
-    private final BitSet marks;
+    private final Kernels kernels;
     private final Subject tested;
     private final @Nullable Subject base;
     private final List<Failed> failures = new ArrayList<>();
 
     Expander(Kernels kernels) {
         this.kernel = kernels.features();
-        this.marks = kernels.marks();
+        this.kernels = kernels;
         this.tested = new Subject(kernels.tested());
         Subject.Image unpatched = kernels.base();
         this.base = unpatched == null ? null : new Subject(unpatched);
@@ -60,13 +63,17 @@ final class Expander implements AutoCloseable {
             for (Call call : job.calls()) {
                 Move move = stop.requested() ? null : alphabet.move(call);
                 if (move != null) {
-                    steps.add(barred == null ? make(job, move) : ended(move, 0, barred));
+                    steps.add(barred == null ? make(job, move) : ended(move, Way.NONE, barred));
                 }
             }
         }
         long work = tested.work() + (base == null ? 0 : base.work());
         BitSet coverage = job.checks() == Checks.OBSERVE ? new BitSet() : tested.coverage();
-        return new Expansion(steps, failures, coverage, tested.branches(), tested.statistics(), work);
+        List<Trace.Branch> branches = new ArrayList<>(tested.branches());
+        if (base != null && !kernels.oldCode().isEmpty()) {
+            base.branches().forEach(old -> branches.add(new Trace.Branch(~old.instruction(), old.taken())));
+        }
+        return new Expansion(steps, failures, coverage, branches, tested.statistics(), work);
     }
 
     /** Null, unless the job's state is out of reach. It may have been found on the base. */
@@ -90,11 +97,14 @@ final class Expander implements AutoCloseable {
         int index = from.path().calls().size() + 1;
         tested.pauseAfter(from.path());
         Outcome made = tested.resume(from.then(List.of(move.call())), move.open());
-        int path = made.trace().path(index, marks);
-        if (job.aimed() && path == 0 && made.paused()) {
-            return ended(move, path, Result.MISSED_PATCH);
+        Way way = way(from, move, made);
+        if (job.aimed() && way.path() == 0 && made.paused()) {
+            int[] near = IntStream.of(made.trace().blocks(index))
+                    .filter(kernels.around()::get)
+                    .toArray();
+            return new Step(move.call(), move.open(), way, Result.MISSED_PATCH, List.of(), null, null, near);
         }
-        boolean compare = base != null && job.checks() == Checks.COMPARE && comparable(made.program());
+        boolean compare = base != null && job.checks() == Checks.COMPARE && comparable(from.path());
         Program whole = job.checks() == Checks.OBSERVE ? observed(from, move, false) : whole(from, move, compare);
         Outcome ours = made.paused() ? tested.resume(whole, move.open()) : made;
         Outcome theirs = base != null && (compare || ours.failure() != null)
@@ -106,15 +116,40 @@ final class Expander implements AutoCloseable {
             fail(ours, theirs);
         }
         if (failure != null && failure.sensitive() || ofBase != null && ofBase.sensitive()) {
-            return ended(move, path, Result.FAILED_PRIVATELY);
+            return ended(move, way, Result.FAILED_PRIVATELY);
         }
         if (failure != null) {
-            return ended(move, path, Result.FAILED);
+            return ended(move, way, Result.FAILED);
         }
         int[] blocks = job.checks() == Checks.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
-        return passed(from, move, path, blocks, ours, ofBase == null ? theirs : null);
+        return passed(from, move, way, blocks, ours, ofBase == null ? theirs : null);
     }
 
+    /**
+     * A patch that deletes a condition has no branch to tell the cases apart that it treats alike. The base still has it.
+     * A call that ends differently there takes a way of its own too, which gets it compared first.
+     */
+    private Way way(State from, Move move, Outcome made) {
+        int index = made.program().calls().size();
+        int path = made.trace().path(index, kernels.marks());
+        if (path != 0
+                && base != null
+                && !kernels.oldCode().isEmpty()
+                && base.pauseAfter(from.path()).paused()) {
+            Trace old =
+                    base.resume(from.then(List.of(move.call())), move.open()).trace();
+            boolean alike = result(old, index) == result(made.trace(), index);
+            path = Objects.hash(path, old.path(index, kernels.oldCode()), alike) | 1;
+        }
+        return new Way(path, made.trace().path(index, kernels.around()));
+    }
+
+    private static long result(Trace trace, int index) {
+        Trace.Completion done = trace.completion(index);
+        return done == null ? Long.MIN_VALUE : done.seen().result();
+    }
+
+    /** Whether the kernels are in comparable states after a program. */
     static boolean comparable(Program program) {
         return program.calls().stream()
                 .noneMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
@@ -128,8 +163,8 @@ final class Expander implements AutoCloseable {
                 theirs == null || ofBase == null ? null : new Finding(theirs.program(), ofBase)));
     }
 
-    private static Step ended(Move move, int path, Result result) {
-        return new Step(move.call(), move.open(), path, result, List.of(), null, null, NO_BLOCKS);
+    private static Step ended(Move move, Way way, Result result) {
+        return new Step(move.call(), move.open(), way, result, List.of(), null, null, NO_BLOCKS);
     }
 
     /** The path, the call, and the observation of its effect. */
@@ -146,7 +181,7 @@ final class Expander implements AutoCloseable {
         return new Program(from.path().setup(), calls);
     }
 
-    private Step passed(State from, Move move, int path, int[] blocks, Outcome ours, @Nullable Outcome theirs) {
+    private Step passed(State from, Move move, Way way, int[] blocks, Outcome ours, @Nullable Outcome theirs) {
         int index = from.path().calls().size() + 1;
         Behaviour now = tested.behaviour(from.root(), ours, index, theirs != null);
         List<Difference> differences = List.of();
@@ -156,8 +191,9 @@ final class Expander implements AutoCloseable {
             differences = now.differencesFrom(was);
             Trace.Cost one = ours.trace().cost(index);
             Trace.Cost other = theirs.trace().cost(index);
-            boolean comparable = !CallTable.row(move.call().type()).has(CallRow.Flag.MACHINE_WIDE);
-            if (one != null && other != null && path != 0 && comparable) {
+            CallRow row = CallTable.row(move.call().type());
+            boolean comparable = !row.has(CallRow.Flag.MACHINE_WIDE) && !row.has(CallRow.Flag.NOT_COMPARED);
+            if (one != null && other != null && way.path() != 0 && comparable) {
                 costs = new Transition.Costs(
                         tested.counts(from, one, now),
                         base.counts(from, other, was),
@@ -170,7 +206,7 @@ final class Expander implements AutoCloseable {
                 : new Reached(
                         now.pages(),
                         State.key(from.root(), from.then(List.of(move.call())), move.after(), now.pages()));
-        return new Step(move.call(), move.open(), path, result, differences, costs, reached, blocks);
+        return new Step(move.call(), move.open(), way, result, differences, costs, reached, blocks);
     }
 
     /** Those differences of a transition that do not depend on when its program runs, or on which frames it gets. */

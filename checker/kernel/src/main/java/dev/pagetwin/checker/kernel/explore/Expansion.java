@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The result of a {@link Job}.
  *
  * @param coverage the instructions that ran on the kernel under test; none with {@link Job.Checks#OBSERVE}
- * @param branches the outcomes of those that the patch has changed
+ * @param branches the outcomes of those that the patch has changed; those in the base have negative numbers
  * @param statistics the checks of the monitors on that kernel
  * @param work of both guests, in average calls
  */
@@ -29,18 +29,18 @@ public record Expansion(
         List<Trace.Branch> branches,
         Statistics statistics,
         long work) {
-    /** The parts of a {@link Transition}, and what the search needs of it only once. */
+    /** The parts of a {@link Transition}, and what the search needs of it only once. Of a call that missed the patch, {@code blocks} has only those in changed functions. */
     public record Step(
             Call call,
             boolean open,
-            int path,
+            Transition.Way way,
             Result result,
             List<Difference> differences,
             @Nullable Costs cost,
             @Nullable Reached reached,
             int[] blocks) {
         Transition from(State state) {
-            return new Transition(state, call, open, path, result, differences, cost);
+            return new Transition(state, call, open, way, result, differences, cost);
         }
 
         /** Null unless the call leads to a state of the specification. */

@@ -46,6 +46,16 @@ public record Exploration(
     /** The schedules of races that were found, and those that were tried. */
     public static final String SCHEDULES = "schedules found", TRIED = "schedules tried";
 
+    /** Of those that were tried: with a second preemption, and on two CPUs. */
+    public static final String PREEMPTED_TWICE = "schedules with two preemptions",
+            ON_TWO_CPUS = "schedules on two CPUs";
+
+    /** The outcomes of races that were looked for on the base, and those for which that search was cut short. */
+    public static final String OUTCOMES = "outcomes compared", UNDECIDED = "outcomes undecided";
+
+    /** The transitions at depth 1 in {@link Root#special} roots. */
+    public static final String IN_SPECIAL_ROOTS = "calls in special roots";
+
     /** The prefix of the counters of those for each type of rival. */
     public static final String RIVAL = "rival ";
 

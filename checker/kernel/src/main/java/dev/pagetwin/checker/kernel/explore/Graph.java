@@ -39,6 +39,7 @@ final class Graph {
     private final Set<Program> failedPrivately = new HashSet<>();
 
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
+    private final Map<Change, State> inRaces = new LinkedHashMap<>();
     private final BitSet coverage = new BitSet();
     private final Set<Trace.Branch> branches = new HashSet<>();
     private long work;
@@ -56,10 +57,12 @@ final class Graph {
     void start(List<Root> wanted, Checks checks) {
         for (Root root : wanted) {
             Feature missing = kernels.features().lacks(root.program());
-            if (missing == null) {
-                roots.add(root);
-            } else {
+            if (missing != null) {
                 skippedRoots.put(root.name(), "needs " + missing.text());
+            } else if (!kernels.features().fitsDisk(root.setup())) {
+                skippedRoots.put(root.name(), "its file is too large for the guest's disk");
+            } else {
+                roots.add(root);
             }
         }
         monitor.stage(0.01);
@@ -169,6 +172,7 @@ final class Graph {
     /** Also the transitions that go on from it, which were made before that was known. */
     private void hidePrivate() {
         whole.failedPrivately().forEach(one -> put(one.privately()));
+        inRaces.values().removeIf(from -> isPrivate(from.path()));
         for (Transition one : transitions()) {
             if (isPrivate(one.program())) {
                 put(one.privately());
@@ -186,7 +190,7 @@ final class Graph {
 
     /** Returns the work done. Like the budget it is in average calls. */
     long checkLeaks(long budget) {
-        return whole.checkLeaks(transitions(), budget);
+        return whole.checkLeaks(promising().stream().filter(Transition::passed).toList(), budget);
     }
 
     void end() {
@@ -218,6 +222,30 @@ final class Graph {
         return new Alphabet(kernels.features(), state.root(), state.path());
     }
 
+    /** A copy of the instructions that have run. */
+    BitSet coverage() {
+        return (BitSet) coverage.clone();
+    }
+
+    /**
+     * The transitions that are worth races and injected failures: those that ran the patch. Code that handles a race or
+     * an error does not run without one. So while some has not run, it is enough that a call enters a changed function.
+     */
+    List<Transition> promising() {
+        BitSet unrun = (BitSet) kernels.marks().clone();
+        unrun.andNot(coverage);
+        return transitions().stream()
+                .filter(one -> one.result() == Transition.Result.MISSED_PATCH
+                        ? !unrun.isEmpty() && one.way().context() != 0
+                        : one.passed() && (one.ranPatch() || !kernels.marked() && !one.open()))
+                .toList();
+    }
+
+    /** Adds a behaviour change that only a race shows. */
+    void add(Change change, State from) {
+        inRaces.put(change, from);
+    }
+
     /** The guests' work so far, in average calls. */
     long work() {
         return work;
@@ -232,7 +260,7 @@ final class Graph {
     /** Checks for leaks and error paths within a budget, and confirms the differences from the base. */
     Exploration finish(List<Exploration.Level> levels, long budget) {
         monitor.stage(0.8);
-        long spent = ended() ? 0 : whole.finish(transitions(), budget);
+        long spent = ended() ? 0 : whole.finish(promising(), budget);
         hidePrivate();
         List<Transition> made = transitions();
         coverage.or(triage.runner().coverage());
@@ -248,7 +276,9 @@ final class Graph {
                     ended() ? List.of() : levels,
                     made,
                     branches(),
-                    monitor.requested() ? new Change.All(changes.changes(), 0) : changes,
+                    new Change.All(
+                            Change.withRaces(changes.changes(), new ArrayList<>(inRaces.keySet())),
+                            monitor.requested() ? 0 : changes.timed()),
                     CostChange.of(made, one -> !monitor.requested() && expander.costLasts(one)),
                     List.copyOf(ofBase.values()),
                     whole.statistics(),

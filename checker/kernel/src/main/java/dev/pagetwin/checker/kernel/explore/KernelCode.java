@@ -14,6 +14,8 @@ enum KernelCode {
     LOCK("^(down_write|mutex_(try)?lock)"),
     SHARED_LOCK("^(down_read|downgrade_write)"),
     UNLOCK("^(up_write|up_read|mutex_unlock)"),
+    SPIN_LOCK("^_raw_(spin|write)_lock"),
+    SPIN_UNLOCK("^_raw_(spin|write)_unlock"),
     /** Its accesses are no conflicts. */
     BOOKKEEPING(Resource.text(KernelCode.class, "bookkeeping.txt")
             .lines()

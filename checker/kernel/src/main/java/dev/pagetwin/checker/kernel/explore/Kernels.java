@@ -10,6 +10,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Kernels {
     private final Capabilities features;
     private final BitSet marks;
+    private final BitSet around = new BitSet();
+    private final BitSet oldCode = new BitSet();
     private final Subject.Image tested;
     private final Subject.@Nullable Image base;
 
@@ -22,6 +24,20 @@ public final class Kernels {
         this.marks = marks;
         this.tested = new Subject.Image(tested);
         this.base = base == null ? null : new Subject.Image(base);
+    }
+
+    /**
+     * The same for a search that has to choose among transitions, and so tells more of them apart.
+     *
+     * @param functions the instructions of those that have a mark
+     * @param old what the base's VMs have marked: the instructions that the patch changes or deletes
+     */
+    public Kernels aimed(BitSet functions, BitSet old) {
+        Subject.Image unpatched = base;
+        Kernels aimed = new Kernels(features, marks, tested.vms(), unpatched == null ? null : unpatched.vms());
+        aimed.around.or(functions);
+        aimed.oldCode.or(old);
+        return aimed;
     }
 
     /** Whether there is a base to compare with. */
@@ -45,6 +61,15 @@ public final class Kernels {
 
     BitSet marks() {
         return marks;
+    }
+
+    /** The changed functions. They are known only if these kernels are {@link #aimed}, like {@link #oldCode}. */
+    BitSet around() {
+        return around;
+    }
+
+    BitSet oldCode() {
+        return oldCode;
     }
 
     Subject.Image tested() {

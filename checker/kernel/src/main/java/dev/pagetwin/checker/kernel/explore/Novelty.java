@@ -20,8 +20,9 @@ final class Novelty {
     }
 
     /**
-     * First come those with a new way through the patch, then with one that is new for their type of call, then those
-     * that are {@code special}, and then those whose way is new for their type in their root. Within each of these
+     * First come those with a new way through the patch, then with one that is new for their type of call, then with a
+     * new way through the changed functions, then those that are {@code special}, and then those whose context is new for
+     * their type, or whose way is new for their type in their root. Within each of these
      * classes the types of call take turns, and the roots.
      */
     static List<Transition> order(List<Transition> transitions, Predicate<Transition> special) {
@@ -34,7 +35,9 @@ final class Novelty {
             List<Boolean> classes = List.of(
                     seen.add(List.of(one.path())),
                     seen.add(List.of(one.path(), type)),
+                    seen.add(List.of(one.way())),
                     special.test(one),
+                    seen.add(List.of(one.way(), type)),
                     seen.add(List.of(one.path(), type, root)),
                     true);
             int rank = classes.indexOf(true);

@@ -2,41 +2,53 @@ package dev.pagetwin.checker.kernel.explore;
 
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.explore.Conflicts.Point;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Lets the calls that run a patch race with the calls that they conflict with, in both roles, with one preemption on one
- * CPU. Its result is a function of the kernel, the transitions and the budgets. Not thread-safe.
+ * Lets the calls that run a patch race with the calls that they conflict with, in both roles: with one preemption, with
+ * two, and on two CPUs. Its result is a function of the kernels, the transitions and the budgets. Not thread-safe.
  */
 final class Races implements AutoCloseable {
     private static final int STATES_PER_ROUND = 4;
     private static final int CALLS_PER_STATE = 3;
+    private static final int PREDECESSORS_PER_ROUND = 16;
+    private static final int TURNS = 3;
 
     /** So many schedules are grouped by their state at a time, since entering one costs as much as several. */
-    private static final int BATCH = 128;
-
-    /** In instructions. Where the patch interrupts its rival, a point counts as this far from a changed line. */
-    private static final int FAR = 4000;
+    private static final int BATCH = 48;
 
     /** Points within so many instructions of a changed line are equally promising. */
     private static final int NEAR = 128;
+
+    /** Only points within so many instructions of a changed line get a second preemption, or a second CPU. */
+    private static final int CLOSE = 1024;
+
+    /** In instructions. The distance of a rival's point whose locations the changed call does not use near its changed lines. */
+    private static final int FAR = 4000;
+
+    /** So many points of each call are combined for two preemptions. */
+    private static final int COMBINED = 2;
 
     /** Rivals of up to so many instructions are equally cheap. */
     private static final int CHEAP = 400_000;
@@ -44,40 +56,71 @@ final class Races implements AutoCloseable {
     /** In microseconds. Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_TIME = 800;
 
-    /** A paused program can go on with a race only if it has had one. */
-    private static final List<Call> FIRST_RACE =
-            List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
-
     private final Graph graph;
     private final Subject subject;
+    private final @Nullable Subject onTwoCpus;
     private final @Nullable Recorder recorder;
+    private final @Nullable RaceOutcomes outcomes;
+
+    /** Of a call in a state on two CPUs, where its times differ from the recorded ones. */
+    private final Map<List<Object>, List<Trace.Point>> landmarks = new HashMap<>();
 
     /** The transitions that were looked at, by root, type of call and way through the patch. */
     private final Set<List<Object>> seen = new HashSet<>();
 
-    private final List<Schedule> waiting = new ArrayList<>();
+    private final Map<Kind, List<Schedule>> waiting = new EnumMap<>(Kind.class);
+    private final Map<Kind, Long> spent = new EnumMap<>(Kind.class);
 
-    /** How many schedules there are for each place of a preemption and type of call that runs there. */
+    /** In how many states the rivals were recorded. */
+    private int statesPlanned;
+
+    /** How many schedules there are for each place of a preemption and type of call that runs there, and for each race. */
     private final Map<List<Object>, Integer> planned = new HashMap<>();
 
-    /** A pair that has failed is not tried again, since a bug of the base would fail at many points. */
-    private final Set<List<CallType>> failed = new HashSet<>();
+    /** A pair that has failed is not tried again in that root, since a bug of the base would fail at many points. */
+    private final Set<List<Object>> failed = new HashSet<>();
 
-    /**
-     * @param rival the one of the two calls that was chosen for its conflicts
-     * @param time of the preemption, in instructions from the start of the first
-     * @param rank the lowest is tried first
-     */
-    private record Schedule(State from, Call first, Call second, Call rival, int time, int rank) {
-        List<CallType> pair() {
-            return List.of(first.type(), second.type());
+    /** The kinds of schedule share the work, since their ranks cannot be compared. */
+    private enum Kind {
+        CHANGED_CALL_FIRST(25),
+        RIVAL_FIRST(30),
+        /** The changed call interrupts the call that has led to its state. */
+        PREDECESSOR(17),
+        TWO_CPUS(20),
+        TWO_PREEMPTIONS(8);
+
+        private final int percent;
+
+        Kind(int percent) {
+            this.percent = percent;
         }
     }
 
+    /** A point of a call, and how many instructions lie between it, or an access that it conflicts with, and a changed line. */
+    private record Place(Point point, int distance) {
+        /** Twice the distance counts like twice the rival's cost, or like one more try of the same place. */
+        int rank() {
+            return doublings(distance / NEAR) + (point.splitsLocation() ? 0 : 2);
+        }
+    }
+
+    /**
+     * @param rival the one of the two calls that was chosen for its conflicts
+     * @param profile of the first call
+     * @param time of the preemption, in instructions from the start of the first call
+     * @param resume the same for the second call, or 0 if that is not preempted
+     * @param rank the lowest is tried first
+     */
+    private record Schedule(
+            Race race, Call rival, Recorder.Profile profile, int cpus, int time, int resume, int rank) {}
+
     Races(Kernels kernels, Graph graph) {
+        Subject.Image base = kernels.base();
         this.graph = graph;
         this.subject = new Subject(kernels.tested());
-        this.recorder = Recorder.of(kernels);
+        this.onTwoCpus = kernels.features().has(Feature.TWO_CPUS) ? new Subject(kernels.tested()) : null;
+        this.recorder = Recorder.of(kernels.tested(), kernels.marks(), kernels.around());
+        this.outcomes = base == null ? null : new RaceOutcomes(graph, subject, base, kernels.marks());
     }
 
     /** Adds the schedules of some more transitions, and tries the most promising. The budget is in average calls. */
@@ -87,39 +130,62 @@ final class Races implements AutoCloseable {
             return;
         }
         long start = work();
+        for (Transition one : afterNewCalls()) {
+            if (work() - start < budget / 6 && !graph.ended()) {
+                planWithPredecessor(footprints, one);
+            }
+        }
         for (Map.Entry<State, List<Call>> state : fresh().entrySet()) {
-            if (work() - start < budget / 2 && !graph.ended()) {
+            if (work() - start < budget / 3 && !graph.ended()) {
                 graph.progress("finding rivals", work() - start, budget);
                 plan(footprints, state.getKey(), state.getValue());
             }
         }
-        waiting.sort(Comparator.comparingInt(Schedule::rank));
-        while (!waiting.isEmpty() && work() - start < budget && !graph.ended()) {
-            List<Schedule> next = waiting.subList(0, Math.min(BATCH, waiting.size()));
+        waiting.values().forEach(list -> list.sort(Comparator.comparingInt(Schedule::rank)));
+        for (Kind kind = nextKind(); kind != null && work() - start < budget && !graph.ended(); kind = nextKind()) {
+            List<Schedule> all = waiting.getOrDefault(kind, List.of());
+            List<Schedule> next = all.subList(0, Math.min(BATCH, all.size()));
             List<Schedule> batch = new ArrayList<>(next);
             next.clear();
-            batch.sort(Comparator.comparing(one -> one.from().key()));
+            batch.sort(Comparator.comparing(one -> one.race().from().key()));
+            long before = work();
             for (int i = 0; i < batch.size() && !graph.ended(); i++) {
                 graph.progress("races", work() - start, budget);
                 attempt(batch.get(i), footprints.latency());
             }
+            spent.put(kind, spent.getOrDefault(kind, 0L) + work() - before);
         }
-        // The threads of the search can use its VM.
-        subject.close();
+        release();
+    }
+
+    /** The kind that has had the least of its share; null if no schedule is left. */
+    private @Nullable Kind nextKind() {
+        return Stream.of(Kind.values())
+                .filter(kind -> !waiting.getOrDefault(kind, List.of()).isEmpty())
+                .min(Comparator.comparingDouble(kind -> (double) spent.getOrDefault(kind, 0L) / kind.percent))
+                .orElse(null);
+    }
+
+    /** The threads of the search can use the VMs. */
+    private void release() {
+        subjects().forEach(Subject::close);
+        Stream.ofNullable(outcomes).forEach(RaceOutcomes::close);
+    }
+
+    private Stream<Subject> subjects() {
+        return Stream.concat(Stream.of(subject), Stream.ofNullable(onTwoCpus));
     }
 
     long work() {
-        return subject.work() + (recorder == null ? 0 : recorder.work());
+        return subjects().mapToLong(Subject::work).sum()
+                + (recorder == null ? 0 : recorder.work())
+                + (outcomes == null ? 0 : outcomes.work());
     }
 
     /** A few states, each with calls that run the patch in a way that has not raced yet. */
     private Map<State, List<Call>> fresh() {
         Map<State, List<Call>> chosen = new LinkedHashMap<>();
-        List<Transition> candidates = graph.transitions().stream()
-                .filter(one -> one.ranPatch() && one.passed() && !one.open() && mayRace(one.call()))
-                .filter(one -> !seen.contains(one.kind()) && !graph.isPrivate(one.program()))
-                .toList();
-        for (Transition one : Novelty.order(candidates)) {
+        for (Transition one : candidates(one -> !seen.contains(one.kind()))) {
             List<Call> calls = chosen.getOrDefault(one.from(), new ArrayList<>());
             boolean room = calls.isEmpty() ? chosen.size() < STATES_PER_ROUND : calls.size() < CALLS_PER_STATE;
             if (room && seen.add(one.kind())) {
@@ -128,6 +194,35 @@ final class Races implements AutoCloseable {
             }
         }
         return chosen;
+    }
+
+    /** The transitions that can race, the most promising first. A way that has raced in one state is not new in another. */
+    private List<Transition> candidates(Predicate<Transition> wanted) {
+        return Novelty.order(graph.promising().stream()
+                        .filter(one -> one.way().context() != 0 || one.ranPatch())
+                        .filter(one -> mayRace(one.call()))
+                        .filter(one -> !graph.isPrivate(one.program()))
+                        .toList())
+                .stream()
+                .filter(wanted)
+                .sorted(Comparator.comparing(one -> Aim.slow(one.call())))
+                .toList();
+    }
+
+    /** A few transitions, each with a way through the patch that is new after the type of call before it. */
+    private List<Transition> afterNewCalls() {
+        List<Transition> chosen = new ArrayList<>();
+        for (Transition one : candidates(one -> !one.from().path().calls().isEmpty() && mayRace(last(one.from())))) {
+            if (chosen.size() < PREDECESSORS_PER_ROUND
+                    && seen.add(List.of(last(one.from()).type(), one.call().type(), one.path()))) {
+                chosen.add(one);
+            }
+        }
+        return chosen;
+    }
+
+    private static Call last(State state) {
+        return state.path().calls().get(state.path().calls().size() - 1);
     }
 
     private static boolean mayRace(Call call) {
@@ -142,116 +237,257 @@ final class Races implements AutoCloseable {
                 : call;
     }
 
-    /** Each type of call by each process, on the folio and on the first page of a call. They write a granule of their own. */
-    private List<Call> rivals(State state, Call of) {
+    /**
+     * Each type of call by each process, on the folio and on the first page of a call, in a variant that has run the
+     * patch if there is one. They write a granule of their own.
+     */
+    private List<Call> rivals(State state, Call of, Set<Call> changed) {
         Set<List<Object>> kinds = new HashSet<>();
-        return graph.alphabet(state).all(Races::mayRace).stream()
-                .sorted(Comparator.comparing(call -> firstPage(call) != firstPage(of)))
+        return graph
+                .alphabet(state)
+                .all(call -> mayRace(call) && (isNext(call) || changed.contains(Aim.kind(call)) && !Aim.slow(call)))
+                .stream()
                 .map(Races::single)
+                .sorted(Comparator.comparing((Call call) -> !changed.contains(Aim.kind(call)))
+                        .thenComparing(call -> firstPage(call) != firstPage(of)))
                 .filter(call -> kinds.add(List.of(call.type(), call.mm(), call.len() == 1)))
                 .map(call -> call.type() == CallType.RECLAIM ? call.with(Arg.WAIT, RECLAIM_TIME) : call)
                 .map(call -> call.type().takes(Arg.DATA) ? call.with(Arg.GRANULE, 1) : call)
                 .toList();
     }
 
+    /** Recording a slow call, such as {@code kswapd}, costs as much as all others. Calls that resemble a simpler one take turns. */
+    private boolean isNext(Call rival) {
+        CallType type = rival.type();
+        return Aim.slow(rival)
+                ? statesPlanned == 0
+                : CallTable.row(type).simpler() == type || (type.ordinal() + statesPlanned) % TURNS == 0;
+    }
+
     private static int firstPage(Call call) {
         return call.type().takes(Arg.VA) ? call.va() : call.get(Arg.OFF);
     }
 
-    /** Observing the system drains the LRU batches. Reclaim and migration do not see a page that is in one. */
-    private static Program path(State state) {
-        List<Call> drain = state.root().counters(Alphabet.after(state.path()));
-        return new Program(
-                state.path().setup(),
-                Stream.of(FIRST_RACE, state.path().calls(), drain)
-                        .flatMap(List::stream)
-                        .toList());
-    }
-
     private void plan(Recorder footprints, State state, List<Call> calls) {
-        Program path = path(state);
+        Program path = Race.path(state, 1);
         Map<Call, Recorder.Profile> profiles = new HashMap<>();
+        Function<Call, Recorder.Profile> profile =
+                call -> profiles.computeIfAbsent(call, any -> footprints.profile(path, call));
+        Set<Call> reaching = new HashSet<>();
+        graph.transitions().stream()
+                .filter(Transition::ranPatch)
+                .forEach(one -> reaching.add(Aim.kind(single(one.call()))));
         for (Call call : calls) {
-            Recorder.Profile own = footprints.profile(path, call);
+            Recorder.Profile own = profile.apply(call);
             if (own.conflicts().isEmpty() && !call.type().access()) {
                 continue;
             }
-            rivals(state, call).forEach(rival -> {
-                Recorder.Profile theirs = profiles.computeIfAbsent(rival, any -> footprints.profile(path, rival));
-                if (race(state, call, rival, 0) != null) {
-                    own.conflicts()
-                            .points(theirs.conflicts(), rival.type().access())
-                            .forEach(point -> add(
-                                    state,
-                                    call,
-                                    rival,
-                                    rival,
-                                    point,
-                                    own.distance(point.time()),
-                                    theirs.instructions()));
-                }
-                if (race(state, rival, call, 0) != null) {
-                    theirs.conflicts()
-                            .points(own.conflicts(), call.type().access())
-                            .forEach(point -> add(state, rival, call, rival, point, FAR, theirs.instructions()));
-                }
-            });
+            Side changed = new Side(call, own, point -> own.distance(point.time()));
+            ToIntFunction<Point> ofRival = distanceFrom(own);
+            List<Side> rivals = rivals(state, call, reaching).stream()
+                    .map(rival -> new Side(rival, profile.apply(rival), ofRival))
+                    .toList();
+            for (Side rival : rivals) {
+                plan(Kind.CHANGED_CALL_FIRST, state, changed, rival, rival);
+                plan(Kind.RIVAL_FIRST, state, rival, changed, rival);
+                // On another part of the folio, the same call may reach the patch only if it finds the folio busy.
+                rivals.stream()
+                        .filter(other -> other.call().type() == call.type()
+                                && other.call().mm() == call.mm())
+                        .filter(other -> other.call().len() > 1 != call.len() > 1 && !calls.contains(other.call()))
+                        .forEach(other -> plan(Kind.RIVAL_FIRST, state, rival, other, rival));
+            }
         }
+        statesPlanned++;
+    }
+
+    /**
+     * A call may reach the patch only after another, and then alone it has no conflict to show. Its footprint is taken
+     * after that other call, which it then interrupts: the changed lines find its work half done.
+     */
+    private void planWithPredecessor(Recorder footprints, Transition one) {
+        State after = one.from();
+        List<Call> calls = after.path().calls();
+        State before = new State(
+                after.root(),
+                new Program(after.path().setup(), calls.subList(0, calls.size() - 1)),
+                after.depth() - 1,
+                List.of(),
+                "before " + after.key());
+        Call call = single(one.call());
+        Call earlier = single(last(after));
+        Recorder.Profile own = footprints.profile(Race.path(after, 1), call);
+        Side other = new Side(earlier, footprints.profile(Race.path(before, 1), earlier), distanceFrom(own));
+        plan(Kind.PREDECESSOR, before, other, new Side(call, own, point -> own.distance(point.time())), other);
+    }
+
+    /** A rival's point is as near to a changed line as the changed call's accesses to the locations around that point. */
+    private static ToIntFunction<Point> distanceFrom(Recorder.Profile own) {
+        Map<Long, Integer> distances = own.conflicts().leastByLocation(own::distance);
+        return point -> 2 * NEAR
+                + point.locations().stream()
+                        .mapToInt(location -> Math.min(distances.getOrDefault(location, FAR), FAR))
+                        .min()
+                        .orElse(FAR);
+    }
+
+    /** One of the two calls of a race. */
+    private record Side(Call call, Recorder.Profile profile, ToIntFunction<Point> distance) {
+        List<Place> places(Side other, int cpus) {
+            Conflicts theirs = other.profile.conflicts();
+            boolean throughMmu = other.call.type().access();
+            return (cpus == 1
+                            ? profile.conflicts().points(theirs, throughMmu)
+                            : profile.conflicts().pointsInSections(theirs, throughMmu))
+                    .stream()
+                            .map(point -> new Place(point, distance.applyAsInt(point)))
+                            .sorted(Comparator.comparingInt(Place::rank))
+                            .toList();
+        }
+    }
+
+    private void plan(Kind kind, State state, Side first, Side second, Side rival) {
+        Race race = Race.of(state, first.call(), second.call());
+        if (race == null) {
+            return;
+        }
+        int cost = doublings(rival.profile().instructions() / CHEAP);
+        List<Place> places = first.places(second, 1);
+        for (Place place : places) {
+            add(
+                    kind,
+                    new Schedule(
+                            race,
+                            rival.call(),
+                            first.profile(),
+                            1,
+                            place.point().time(),
+                            0,
+                            cost + place.rank()),
+                    place);
+        }
+        // The page tables and stacks of kmem=yes would use up a limit.
+        if (onTwoCpus != null && !state.path().uses(Arg.LIMIT)) {
+            for (Place place : closest(first.places(second, 2), Integer.MAX_VALUE)) {
+                add(
+                        Kind.TWO_CPUS,
+                        new Schedule(
+                                race,
+                                rival.call(),
+                                first.profile(),
+                                2,
+                                place.point().time(),
+                                0,
+                                cost + place.rank()),
+                        place);
+            }
+        }
+        for (Place back : closest(second.places(first, 1), COMBINED)) {
+            for (Place place : closest(places, COMBINED)) {
+                int rank = cost + place.rank() + back.rank();
+                add(
+                        Kind.TWO_PREEMPTIONS,
+                        new Schedule(
+                                race,
+                                rival.call(),
+                                first.profile(),
+                                1,
+                                place.point().time(),
+                                back.point().time(),
+                                rank),
+                        place,
+                        back);
+            }
+        }
+    }
+
+    private static List<Place> closest(List<Place> places, int count) {
+        return places.stream()
+                .filter(place -> place.distance() <= CLOSE)
+                .limit(count)
+                .toList();
     }
 
     private static int doublings(long ratio) {
         return Long.SIZE - Long.numberOfLeadingZeros(ratio);
     }
 
-    /** Twice the distance from a changed line counts like twice the rival's cost, or like one more try of the same place. */
-    private void add(State state, Call first, Call second, Call rival, Point point, int distance, long cost) {
-        int turn = Novelty.count(planned, List.of(point.site(), second.type()));
-        int rank = doublings(distance / NEAR) + doublings(cost / CHEAP) + turn + (point.splitsLocation() ? 0 : 2);
-        waiting.add(new Schedule(state, first, second, rival, point.time(), rank));
+    /** Each earlier schedule with the same places and type of second call pushes it back, and less so each of the same race. */
+    private void add(Kind kind, Schedule one, Place... places) {
+        List<Long> sites = Stream.of(places).map(place -> place.point().site()).toList();
+        int turn = Novelty.count(
+                planned,
+                List.of(sites, one.race.second().type(), one.race.second().len() > 1, kind));
+        turn += doublings(
+                Novelty.count(planned, List.of(one.race.from().key(), one.race.first(), one.race.second(), kind)));
+        waiting.computeIfAbsent(kind, any -> new ArrayList<>())
+                .add(new Schedule(one.race, one.rival, one.profile, one.cpus, one.time, one.resume, one.rank + turn));
         graph.count(Exploration.SCHEDULES, 1);
     }
 
-    /** The path, the race and a trip to swap. It is unchecked if the specification leaves the race open. */
-    private static @Nullable Program race(State state, Call first, Call second, int delay) {
-        Program path = path(state);
-        Step step = new Step(List.of(first.with(Arg.RACE, 1).with(Arg.DELAY, delay), second));
-        for (Call setup : List.of(path.setup(), path.setup().with(Arg.UNCHECKED, true))) {
-            Memory after =
-                    step.predict(Alphabet.after(new Program(setup, state.path().calls())));
-            if (after != null && !Root.alive(after).isEmpty()) {
-                return new Program(
-                        setup,
-                        Stream.of(path.calls(), step.calls(), state.root().trip(after))
-                                .flatMap(List::stream)
-                                .toList());
-            }
-        }
-        return null;
-    }
-
+    /** The race is followed by a trip to swap. */
     private void attempt(Schedule schedule, int latency) {
-        Program path = path(schedule.from());
-        Program program =
-                race(schedule.from(), schedule.first(), schedule.second(), Math.max(0, schedule.time() - latency));
-        if (program == null
-                || failed.contains(schedule.pair())
-                || !subject.pauseAfter(path).paused()) {
+        Race race = schedule.race();
+        Program path = Race.path(race.from(), schedule.cpus());
+        Subject guest = schedule.cpus() > 1 && onTwoCpus != null ? onTwoCpus : subject;
+        List<Object> pair = List.of(race.from().root().name(), race.types());
+        if (failed.contains(pair) || !enter(guest, path)) {
             return;
         }
-        Outcome outcome = subject.resume(
-                new Program(path.setup(), program.calls()), program.setup().has(Arg.UNCHECKED));
+        int time = schedule.cpus() == 1
+                ? schedule.time()
+                : schedule.profile()
+                        .timeIn(
+                                landmarks.computeIfAbsent(
+                                        List.of(race.from().key(), race.first()),
+                                        any -> guest.landmarks(path, race.first())),
+                                schedule.time());
+        if (schedule.cpus() > 1) {
+            // The landmarks may have been profiled in between.
+            guest.pauseAfter(path);
+        }
+        RaceOutcomes comparison =
+                schedule.cpus() == 1 && schedule.resume() == 0 && RaceOutcomes.comparable(race) ? outcomes : null;
+        List<Call> then = new ArrayList<>(
+                comparison == null ? List.of() : race.from().root().occupancy(race.after()));
+        then.addAll(race.from().root().trip(race.after()));
+        int resume = schedule.resume() == 0 ? 0 : Math.max(1, schedule.resume() - latency);
+        Outcome outcome = guest.resume(race.program(schedule.cpus(), time - latency, resume, then), race.open());
         graph.count(Exploration.TRIED, 1);
+        graph.count(
+                Exploration.PREEMPTED_TWICE,
+                resume > 0 && endsFirst(outcome.trace(), path.calls().size() + 1) ? 1 : 0);
+        graph.count(Exploration.ON_TWO_CPUS, schedule.cpus() - 1);
         graph.count(Exploration.RIVAL + schedule.rival().type().text(), 1);
         if (outcome.failure() != null) {
-            failed.add(schedule.pair());
+            failed.add(pair);
+            graph.judge(new Expansion.Failed(outcome.program(), outcome.failures(), null));
+        } else if (comparison != null && outcome.paused()) {
+            comparison.add(race, schedule.rival(), time - latency, outcome);
+        }
+    }
+
+    /** The guest with two CPUs checks poison, so a path that has passed before may fail there. */
+    private boolean enter(Subject guest, Program path) {
+        Outcome outcome = failed.contains(List.<Object>of(path)) ? null : guest.pauseAfter(path);
+        if (outcome != null && outcome.failure() != null) {
+            failed.add(List.of(path));
             graph.judge(new Expansion.Failed(outcome.program(), outcome.failures(), null));
         }
+        return outcome != null && outcome.paused();
+    }
+
+    /** Whether a call has ended before the one that follows it. */
+    private static boolean endsFirst(Trace trace, int call) {
+        Trace.Completion first = trace.completion(call);
+        Trace.Completion second = trace.completion(call + 1);
+        return first != null && second != null && first.end() < second.end();
     }
 
     @Override
     public void close() {
-        graph.add(subject);
-        subject.close();
+        subjects().forEach(graph::add);
+        release();
         if (recorder != null) {
             recorder.close();
         }

@@ -8,8 +8,13 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Records the footprints of calls, in a VM that boots when it is first used. Not thread-safe. */
@@ -23,27 +28,60 @@ final class Recorder implements AutoCloseable {
 
     private final Runner runner;
     private final BitSet marks;
+    private final BitSet functions;
     private KernelCode.@Nullable Instructions code;
     private int latency;
     private long instructions;
 
-    /** @param marked the times at which the call ran changed lines */
-    record Profile(Conflicts conflicts, List<Integer> marked, long instructions) {
-        /** In instructions. */
+    /**
+     * @param landmarks the moments at which the call dropped a lock or ran changed lines
+     * @param changed the times at which it ran changed lines, or without any, their functions; ascending
+     */
+    record Profile(Conflicts conflicts, List<Trace.Point> landmarks, int[] changed, long instructions) {
+        /** From the nearest of those, in instructions. */
         int distance(int time) {
-            return marked.stream().mapToInt(mark -> Math.abs(mark - time)).min().orElse(Integer.MAX_VALUE);
+            int at = Arrays.binarySearch(changed, time);
+            return IntStream.of(at, ~at, ~at - 1)
+                    .filter(i -> 0 <= i && i < changed.length)
+                    .map(i -> Math.abs(changed[i] - time))
+                    .min()
+                    .orElse(Integer.MAX_VALUE);
+        }
+
+        /** The same moment in another run of the call on the same kernel, by the nearest landmark that both have. */
+        int timeIn(List<Trace.Point> other, int time) {
+            Map<List<Integer>, Integer> theirs = byTurn(other);
+            int shift = 0;
+            int nearest = Integer.MAX_VALUE;
+            for (Map.Entry<List<Integer>, Integer> ours : byTurn(landmarks).entrySet()) {
+                Integer same = theirs.get(ours.getKey());
+                if (same != null && Math.abs(ours.getValue() - time) < nearest) {
+                    nearest = Math.abs(ours.getValue() - time);
+                    shift = same - ours.getValue();
+                }
+            }
+            return time + shift;
+        }
+
+        private static Map<List<Integer>, Integer> byTurn(List<Trace.Point> points) {
+            Map<Integer, Integer> turns = new HashMap<>();
+            Map<List<Integer>, Integer> times = new LinkedHashMap<>();
+            points.forEach(point ->
+                    times.put(List.of(point.context(), Novelty.count(turns, point.context())), point.delay()));
+            return times;
         }
     }
 
-    private Recorder(Vm.Image image, BitSet marks) {
+    private Recorder(Vm.Image image, BitSet marks, BitSet functions) {
         this.runner = new Runner(image);
         this.marks = marks;
+        this.functions = functions;
     }
 
-    /** Null if the kernel's footprints cannot be recorded. */
-    static @Nullable Recorder of(Kernels kernels) {
-        Vm.Image image = kernels.tested().vms().recording();
-        return image == null ? null : new Recorder(image, kernels.marks());
+    /** Null if the kernel's footprints cannot be recorded. {@code functions} are those that have the marks. */
+    static @Nullable Recorder of(Subject.Image kernel, BitSet marks, BitSet functions) {
+        Vm.Image image = kernel.vms().recording();
+        return image == null ? null : new Recorder(image, marks, functions);
     }
 
     /** Of a call after a path that has a race. One that does not return has no conflicts. */
@@ -52,17 +90,19 @@ final class Recorder implements AutoCloseable {
         List<Call> calls = new ArrayList<>(path.calls());
         calls.add(call);
         if (!runner.pauseAfter(null, path).paused()) {
-            return new Profile(new Conflicts(Footprint.NONE, kinds), List.of(), 0);
+            return new Profile(new Conflicts(Footprint.NONE, kinds), List.of(), new int[0], 0);
         }
         Trace trace = runner.vm().runTo(new Program(path.setup(), calls), calls.size(), true);
         instructions += Subject.REQUEST_COST + SLOWDOWN * trace.instructionsSincePause();
+        Footprint footprint = trace.end() == Trace.End.PAUSED ? trace.footprint(calls.size()) : Footprint.NONE;
+        List<Trace.Point> landmarks = trace.points(calls.size());
+        IntStream changed = landmarks.stream().anyMatch(Trace.Point::marked)
+                ? landmarks.stream().filter(Trace.Point::marked).mapToInt(Trace.Point::delay)
+                : footprint.touches().stream()
+                        .filter(touch -> functions.get(touch.instruction()) && touch.time() != Footprint.NO_TIME)
+                        .mapToInt(Footprint.Touch::time);
         return new Profile(
-                new Conflicts(trace.end() == Trace.End.PAUSED ? trace.footprint(calls.size()) : Footprint.NONE, kinds),
-                trace.points(calls.size()).stream()
-                        .filter(Trace.Point::marked)
-                        .map(Trace.Point::delay)
-                        .toList(),
-                trace.instructionsSincePause());
+                new Conflicts(footprint, kinds), landmarks, changed.sorted().toArray(), trace.instructionsSincePause());
     }
 
     private KernelCode.Instructions calibrated(Call setup) {

@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
@@ -18,11 +19,11 @@ import java.util.stream.Stream;
  * Where a search starts: one row of {@code roots.txt}.
  *
  * @param mmap maps the folio at page 0
- * @param then what follows the writes: {@code guest}, {@code aged}, {@code swap-out}, {@code swap-in} or nothing. With
- *     {@code tail-only} the folio is read first, and only its last page is written.
+ * @param then the steps that follow the writes; see {@code roots.txt}
+ * @param special whether its setting is so rare that a search within a budget does not make every call in it
  * @param windows the first pages of the places where the folio can be. mremap moves it to a later one.
  */
-public record Root(String name, Call setup, Call mmap, String then, List<Integer> windows) {
+public record Root(String name, Call setup, Call mmap, List<String> then, boolean special, List<Integer> windows) {
     /** The pages that stand for a folio where there are no large ones. */
     private static final int SMALL_PAGES = 4;
 
@@ -34,15 +35,13 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
 
     /** Every row, whether or not this kernel has its features. */
     public static List<Root> all(Capabilities kernel) {
-        return rows().map(line -> line.replace("CONT+1", "" + (kernel.contOrder() + 1))
-                        .replace("CONT", "" + kernel.contOrder())
-                        .replace("PMD", "" + kernel.pmdOrder()))
+        return rows().map(kernel::resolve)
                 .map(line -> parse(line.split("\\|", -1), kernel))
                 .toList();
     }
 
     public static List<String> names() {
-        return rows().map(line -> line.split("[ |]")[0]).toList();
+        return rows().map(line -> line.split("[ |*]")[0]).toList();
     }
 
     private static Stream<String> rows() {
@@ -55,13 +54,26 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
         int pages = huge == 0
                 ? Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER))
                 : huge == kernel.pmdOrder() || kernel.pageSize() > 4096 ? 1 : 2;
-        // The last window is misaligned.
-        List<Integer> windows = huge == 0 ? List.of(0, pages, 2 * pages + 1) : List.of(0, pages);
-        setup = setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages));
         Call mmap = Call.parse("mmap " + columns[2]).with(Arg.LEN, pages);
+        // The last window is misaligned. A wide mapping goes on over all others.
+        List<Integer> windows =
+                mmap.has(Arg.WIDE) ? List.of(0) : huge == 0 ? List.of(0, pages, 2 * pages + 1) : List.of(0, pages);
+        setup = setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages));
+        if (setup.has(Arg.BELOW)) {
+            setup = setup.with(Arg.BELOW, (pages + 1) / 2);
+        }
         // Older kernels have no tags in hugetlb pages.
         boolean untagged = huge > 0 && kernel.lacks(setup, mmap) != null;
-        return new Root(columns[0].strip(), setup, untagged ? mmap.with(Arg.MTE, false) : mmap, columns[3], windows);
+        return new Root(
+                columns[0].replace("*", "").strip(),
+                setup,
+                untagged ? mmap.with(Arg.MTE, false) : mmap,
+                Stream.of(columns[3].split(";"))
+                        .map(String::strip)
+                        .filter(step -> !step.isEmpty())
+                        .toList(),
+                columns[0].contains("*"),
+                windows);
     }
 
     /** The pages of the folio. */
@@ -79,23 +91,42 @@ public record Root(String name, Call setup, Call mmap, String then, List<Integer
         List<Call> calls = new ArrayList<>(List.of(mmap));
         Range folio = new Range(0, 0, size());
         boolean tailOnly = then.contains("tail-only");
-        calls.addAll(tailOnly ? List.of(on(CallType.LOAD, folio)) : List.of());
-        for (Range range : tailOnly ? List.of(folio.page(size() - 1)) : written(folio)) {
+        boolean unwritten = then.contains("unwritten");
+        calls.addAll(tailOnly || unwritten ? List.of(on(CallType.LOAD, folio)) : List.of());
+        for (Range range : unwritten ? List.<Range>of() : tailOnly ? List.of(folio.page(size() - 1)) : written(folio)) {
             Call store = on(CallType.STORE, range).with(Arg.DATA, 1 + range.va() % 2);
+            if (Alphabet.mapsFile(mmap)) {
+                // A hole or a new size can begin within a page.
+                calls.add(store.with(Arg.GRANULE, Content.GRANULES - 1));
+            }
             calls.add(store.with(Arg.VARY, mmap.has(Arg.MTE) && range.len() > 1));
             if (mmap.has(Arg.MTE)) {
                 calls.add(on(CallType.STG, range).with(Arg.TAG, 3).with(Arg.VARY, range.len() > 1));
             }
         }
-        if (hasGuest()) {
-            calls.add(on(CallType.GUEST_STG, folio).with(Arg.TAG, 3).with(Arg.VARY, true));
-        }
-        if (then.contains("aged")) {
-            calls.addAll(List.of(on(CallType.COLD, folio), on(CallType.LOAD, folio.page(size() - 1))));
-        }
-        calls.addAll(then.contains("swap-out") ? eviction(List.of(folio)) : List.of());
-        calls.addAll(then.contains("swap-in") ? List.of(on(CallType.READ, folio)) : List.of());
+        then.forEach(step -> calls.addAll(calls(step, folio)));
         return new Program(setup, calls);
+    }
+
+    private List<Call> calls(String step, Range folio) {
+        return switch (step) {
+            case "tail-only", "unwritten" -> List.of();
+            case "guest" ->
+                List.of(on(CallType.GUEST_STG, folio).with(Arg.TAG, 3).with(Arg.VARY, true));
+            case "aged" -> List.of(on(CallType.COLD, folio), on(CallType.LOAD, folio.page(size() - 1)));
+            case "use-up-pool" -> List.of(on(CallType.FALLOCATE, folio).with(Arg.OFF, size()));
+            case "swap-out" -> eviction(List.of(folio));
+            case "swap-in" -> List.of(on(CallType.READ, folio));
+            default -> List.of(Call.parse(step).with(Arg.LEN, size()));
+        };
+    }
+
+    /** Of a race: which pages exist. */
+    List<Call> occupancy(Memory memory) {
+        List<Call> calls = new ArrayList<>(awaitIo(alive(memory).get(0)));
+        calls.addAll(observation(memory, false));
+        calls.add(by(CallType.OBSERVE, alive(memory).get(0)).with(Arg.VIEW, "file"));
+        return calls;
     }
 
     /** The last call of the program, from a state at depth -1. */

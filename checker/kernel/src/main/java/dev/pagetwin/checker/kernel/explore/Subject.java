@@ -96,6 +96,18 @@ final class Subject implements AutoCloseable {
         return counted(runner.resume(program, open));
     }
 
+    /** The moments at which a call after a path drops a lock or runs changed lines. */
+    List<Trace.Point> landmarks(Program path, Call call) {
+        if (!pauseAfter(path).paused()) {
+            return List.of();
+        }
+        List<Call> calls = new ArrayList<>(path.calls());
+        calls.add(call);
+        Trace trace = runner.vm().runTo(new Program(path.setup(), calls), calls.size(), true);
+        instructions += REQUEST_COST + trace.instructionsSincePause();
+        return trace.points(calls.size());
+    }
+
     private Outcome counted(Outcome outcome) {
         instructions += REQUEST_COST + outcome.trace().instructionsSincePause();
         branches.addAll(outcome.trace().branches());

@@ -29,6 +29,7 @@ final class Sweep {
 
     private final Set<State> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private int finished;
+    private boolean onlyUnlikely;
 
     /** {@code wanted} is asked at a state's first turn. */
     Sweep(List<State> states, Function<State, List<Call>> wanted, int callsPerVisit, Aim aim) {
@@ -55,12 +56,17 @@ final class Sweep {
                 jobs.add(job(state, likely, aimed));
             }
         }
-        boolean onlyUnlikely = jobs.isEmpty();
+        onlyUnlikely = jobs.isEmpty();
         while (onlyUnlikely && jobs.size() < count && !unlikely.isEmpty()) {
             State state = unlikely.remove();
             jobs.add(job(state, left.getOrDefault(state, List.of()), aimed));
         }
         return jobs;
+    }
+
+    /** Whether the last jobs have no call that is likely to run the patch. */
+    boolean onlyUnlikely() {
+        return onlyUnlikely;
     }
 
     private Job job(State state, List<Call> calls, boolean aimed) {

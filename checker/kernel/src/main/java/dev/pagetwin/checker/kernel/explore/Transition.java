@@ -11,7 +11,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One call in one state, and how it went.
  *
  * @param open whether the specification leaves the call open, so that only crashes and the base judge it
- * @param path a hash of the call's way through the patch, or 0 if it did not run the patch
  * @param differences from the base, including those that depend on timing
  * @param cost null unless both kernels passed
  */
@@ -19,10 +18,20 @@ public record Transition(
         State from,
         Call call,
         boolean open,
-        int path,
+        Way way,
         Result result,
         List<Difference> differences,
         @Nullable Costs cost) {
+    /**
+     * Hashes of the code that a call has run.
+     *
+     * @param path through the patch, and through the code that it replaces in the base; 0 if it did not run the patch
+     * @param context through the changed functions; 0 if it ran none
+     */
+    public record Way(int path, int context) {
+        static final Way NONE = new Way(0, 0);
+    }
+
     /** What the search did with a transition. */
     public enum Result {
         PASSED,
@@ -79,7 +88,7 @@ public record Transition(
 
     /** Its root, type of call and way through the patch. Work that is too dear for all is done once for each kind. */
     List<Object> kind() {
-        return List.of(from.root().name(), call.type(), path);
+        return List.of(from.root().name(), call.type(), way);
     }
 
     public Program program() {
@@ -96,14 +105,18 @@ public record Transition(
     }
 
     Transition privately() {
-        return new Transition(from, call, open, path, Result.FAILED_PRIVATELY, List.of(), null);
+        return new Transition(from, call, open, way, Result.FAILED_PRIVATELY, List.of(), null);
     }
 
     boolean passed() {
         return result == Result.PASSED || result == Result.COMPARED;
     }
 
+    int path() {
+        return way.path();
+    }
+
     public boolean ranPatch() {
-        return path != 0;
+        return path() != 0;
     }
 }

@@ -42,13 +42,11 @@ final class WholePrograms {
         this.session = new Session(triage.runner(), triage.bugs(), ending);
     }
 
-    /** One of each kind. With a patch, only those that ran it. */
-    private List<Transition> chosen(List<Transition> transitions) {
+    /** One of each kind. */
+    private static List<Transition> chosen(List<Transition> transitions) {
         Set<List<Object>> kinds = new HashSet<>();
-        return Novelty.order(transitions.stream()
-                .filter(one -> one.passed() && !one.open() && (one.ranPatch() || !kernels.marked()))
-                .filter(one -> kinds.add(one.kind()))
-                .toList());
+        return Novelty.order(
+                transitions.stream().filter(one -> kinds.add(one.kind())).toList());
     }
 
     /** Checks the kinds that were not checked before. Returns the work done; like the budget it is in average calls. */
@@ -69,20 +67,21 @@ final class WholePrograms {
         });
     }
 
-    /** Checks for leaks, and then fails each allocation and I/O in turn where the call ran the patch. */
+    /** Checks for leaks, and then fails each allocation and I/O in turn if there is a patch. */
     long finish(List<Transition> transitions, long budget) {
         List<Transition> chosen = chosen(transitions);
+        List<Transition> ran = chosen.stream().filter(Transition::passed).toList();
         List<Transition> injectable = chosen.stream()
                 .filter(one ->
-                        one.ranPatch() && !CallTable.row(one.call().type()).has(CallRow.Flag.NO_INJECTION))
+                        kernels.marked() && !CallTable.row(one.call().type()).has(CallRow.Flag.NO_INJECTION))
                 .toList();
-        long work = checkChosen(chosen, injectable.isEmpty() ? budget : budget / 4);
+        long work = checkChosen(ran, injectable.isEmpty() ? budget : budget / 4);
         List<Transition> injected = new ArrayList<>();
         work += each("injected failures", injectable, budget - work, one -> {
             injected.add(one);
             inject(one);
         });
-        statistics().add(Exploration.UNCHECKED, unchecked(chosen).size());
+        statistics().add(Exploration.UNCHECKED, unchecked(ran).size());
         statistics().add(Exploration.UNINJECTED, injectable.size() - injected.size());
         return work;
     }
@@ -117,7 +116,8 @@ final class WholePrograms {
         Alphabet.Move move = transition.move(kernels.features());
         List<Call> calls = new ArrayList<>(List.of(move.call()));
         calls.addAll(transition.from().root().trip(move.after()));
-        return transition.from().then(calls);
+        Program program = transition.from().then(calls);
+        return transition.open() ? new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()) : program;
     }
 
     private void inject(Transition transition) {

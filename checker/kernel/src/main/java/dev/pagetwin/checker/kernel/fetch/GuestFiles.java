@@ -5,6 +5,7 @@ import dev.pagetwin.checker.host.Checksums;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.vm.Disk;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,8 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record GuestFiles(KernelCache cache) {
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
-    private static final String MKE2FS_OPTIONS =
-            "-q -F -t ext2 -b 4096 -N 16 -m 0 -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID + " disk.img 6M";
+    private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
     Path plugin() {
         Path plugin = path("plugin");
@@ -67,14 +67,19 @@ record GuestFiles(KernelCache cache) {
             members.put("init", executor);
             Path mke2fs = mke2fs();
             Path initramfs = file("initramfs-" + Sources.hash(List.copyOf(members.values()))
-                    + (mke2fs == null ? "" : "-" + Integer.toHexString(MKE2FS_OPTIONS.hashCode())));
+                    + (mke2fs == null
+                            ? ""
+                            : "-" + Integer.toHexString(Disk.description().hashCode())));
             if (!Checksums.intact(initramfs)) {
                 Cpio archive = new Cpio();
                 for (Map.Entry<String, Path> member : members.entrySet()) {
                     archive.file(member.getKey(), Files.readAllBytes(member.getValue()));
                 }
                 if (mke2fs != null) {
-                    Directories.beside(cache.scratch(), work -> archive.file("disk.img", disk(mke2fs, work)));
+                    for (Disk disk : Disk.values()) {
+                        Directories.beside(
+                                cache.scratch(), work -> archive.file(disk.image(), make(disk, mke2fs, work)));
+                    }
                 }
                 AtomicFile.write(initramfs, archive.end());
                 Checksums.record(initramfs);
@@ -91,9 +96,9 @@ record GuestFiles(KernelCache cache) {
     }
 
     /** A fixed time, UUID and hash seed give the same bytes every time. */
-    private static byte[] disk(Path mke2fs, Path work) throws IOException {
+    private static byte[] make(Disk disk, Path mke2fs, Path work) throws IOException {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
-        command.addAll(List.of(MKE2FS_OPTIONS.split(" ")));
+        command.addAll(List.of((IDENTITY + " " + disk.arguments()).split(" ")));
         Subprocess.Result result = new Subprocess(command)
                 .with("E2FSPROGS_FAKE_TIME", "1700000000")
                 .in(work)
@@ -101,7 +106,7 @@ record GuestFiles(KernelCache cache) {
         if (!result.succeeded()) {
             throw new SetupException(mke2fs + ": " + result.errorLine());
         }
-        return Files.readAllBytes(work.resolve("disk.img"));
+        return Files.readAllBytes(work.resolve(disk.image()));
     }
 
     private Path file(String name) {

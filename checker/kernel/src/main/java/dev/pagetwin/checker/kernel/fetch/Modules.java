@@ -21,9 +21,9 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Collects the kernel modules that a guest needs for swap and files: block devices, compressors and ext2. */
+/** Collects the kernel modules that a guest needs for swap and files: block devices, compressors and ext4. */
 final class Modules {
-    private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext2");
+    private static final Pattern NEEDED = Pattern.compile("zram|loop|brd|lz4|lzo|lzo_rle|zsmalloc|ext4|crc32c_generic");
     private static final byte[] DEPENDS = "depends=".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] RELEASE = "vermagic=".getBytes(StandardCharsets.US_ASCII);

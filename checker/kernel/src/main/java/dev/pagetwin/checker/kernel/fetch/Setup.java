@@ -10,6 +10,7 @@ import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmHost;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
@@ -30,6 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Setup {
     /** The memory of a NUMA node that suffices for a distribution's kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
+
+    private static final int PMD_MEGABYTES = 384;
+    private static final int IMAGE_FLAGS = 24;
 
     private final Stop stop;
     private final KernelCache cache;
@@ -137,7 +141,20 @@ public final class Setup {
     private VmConfig configure(KernelImage image, int megabytes) {
         GuestFiles files = new GuestFiles(cache);
         return new VmConfig(
-                host(), image.image(), files.initramfs(files.executor(this::compiler), image.modules()), megabytes);
+                host(),
+                image.image(),
+                files.initramfs(files.executor(this::compiler), image.modules()),
+                megabytes + roomForPmds(image.image()));
+    }
+
+    /** With 16K pages a PMD maps 32 MB, and a program may hold twenty. The header of an arm64 Image has the page size. */
+    private static int roomForPmds(Path image) {
+        try (InputStream in = Files.newInputStream(image)) {
+            byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
+            return header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] >> 1 & 3) == 2 ? PMD_MEGABYTES : 0;
+        } catch (IOException e) {
+            throw Directories.failed(image, e);
+        }
     }
 
     private <T> T locked(Supplier<T> work) {

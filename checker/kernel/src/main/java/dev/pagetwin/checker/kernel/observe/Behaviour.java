@@ -35,6 +35,10 @@ public final class Behaviour {
     /** A counter that is missing is 0, so a new one is no change until it counts. */
     private static final String ZERO = "0";
 
+    private static final Set<String> OCCUPANCY = Set.of("mincore", "SEEK_HOLE", "st_blocks");
+    private static final String RESULT = "result of ";
+    private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
+
     private final Map<Observable, String> values = new LinkedHashMap<>();
     private final Map<String, Long> counters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
@@ -64,7 +68,7 @@ public final class Behaviour {
             Call call = program.calls().get(index - 1);
             Trace.Completion done = trace.completion(index);
             if (done == null) {
-                seen.values.put(new Observable(Category.RESULT, "end of the program", ""), "before call " + index);
+                seen.values.put(END, "before call " + index);
                 break;
             }
             if (call.type() == CallType.OBSERVE) {
@@ -73,6 +77,12 @@ public final class Behaviour {
             } else {
                 seen.add(call, done.seen(), index == first ? "" : "after a trip to swap");
             }
+        }
+        Call made = program.calls().get(first - 1);
+        if (CallTable.row(made.type()).has(CallRow.Flag.NOT_COMPARED)) {
+            seen.values
+                    .keySet()
+                    .removeIf(one -> !one.name().equals(RESULT + made.type().text()) && !one.equals(END));
         }
         return seen;
     }
@@ -96,6 +106,13 @@ public final class Behaviour {
                 .toList();
     }
 
+    /** Which pages exist. Unlike flags and counters, that has few values that a race may leave. */
+    public Map<Observable, String> occupancy() {
+        Map<Observable, String> some = new LinkedHashMap<>(values);
+        some.keySet().removeIf(one -> !OCCUPANCY.contains(one.name()));
+        return some;
+    }
+
     public String value(Observable observable) {
         return values.getOrDefault(observable, ZERO);
     }
@@ -109,7 +126,7 @@ public final class Behaviour {
     private void add(Call call, Observation seen, String when) {
         String name = call.type().text();
         values.put(
-                new Observable(Category.RESULT, "result of " + name, when.isEmpty() ? "" : "(" + call + ") " + when),
+                new Observable(Category.RESULT, RESULT + name, when.isEmpty() ? "" : "(" + call + ") " + when),
                 seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result()));
         for (int i = 0; i < seen.pages().size(); i++) {
             String page = "page " + (call.va() + call.get(Arg.OFF) + i) + " in " + Arg.MM.text(call.mm());

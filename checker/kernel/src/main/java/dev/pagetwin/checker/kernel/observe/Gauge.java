@@ -20,9 +20,6 @@ public record Gauge(String name, List<Term> terms) {
     /** Allocated pages that no counter of the kernel explains, such as a new folio whose last reference was not dropped. */
     public static final String UNACCOUNTED = "unaccounted memory";
 
-    /** Debugging would slow these slab caches too much. They are counted exactly after the executor has shrunk them. */
-    private static final List<String> SHRUNK_SLABS = List.of("vm_area_struct", "maple_node");
-
     private static final String PAGE_TABLES = "page tables";
     private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
@@ -91,8 +88,7 @@ public record Gauge(String name, List<Term> terms) {
                 new Gauge("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
                 new Gauge("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
                 new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
-        for (String slab : Stream.concat(VmConfig.COUNTED_SLABS.stream(), SHRUNK_SLABS.stream())
-                .toList()) {
+        for (String slab : VmConfig.COUNTED_SLABS) {
             gauges.add(new Gauge(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
         }
         gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));

@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Crashes {
     private static final int MAX_LINES = 60;
     private static final Pattern REPORT = Pattern.compile(
-            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:"
+            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:|pagealloc: "
                     + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");

@@ -20,7 +20,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Finds out what a kernel can do. */
 public final class Probe {
     private static final Call PLAIN = Call.of(CallType.SETUP);
-    private static final int MAX_HUGE_PAGE = 2 << 20;
+    private static final int MAX_HUGE_PAGE = 32 << 20;
 
     private Probe() {}
 
@@ -48,8 +48,7 @@ public final class Probe {
     }
 
     private static Program program(Capabilities kernel, Feature feature) {
-        Program probe = Program.parse(
-                feature.probe().replace("CONT", "" + kernel.contOrder()).replace("PMD", "" + kernel.pmdOrder()));
+        Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
@@ -65,6 +64,9 @@ public final class Probe {
         }
         Program probe = program(found, feature);
         Call setup = probe.setup();
+        if (!found.fitsDisk(setup)) {
+            return "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest";
+        }
         runner.reset(setup);
         String before = counter(runner, feature.counter());
         Outcome outcome = runner.next(probe, false);

@@ -446,6 +446,11 @@ public final class Runner implements AutoCloseable {
         return symbols().instructionsOf(functions);
     }
 
+    /** The instructions of the functions that have one of these. It may reset the VM. */
+    public BitSet functionsWith(BitSet instructions) {
+        return symbols().functionsWith(instructions);
+    }
+
     /** It may leave the VM in another state, so it is only for failures that count as a crash. */
     private Symbols symbols() {
         Symbols known = symbols;

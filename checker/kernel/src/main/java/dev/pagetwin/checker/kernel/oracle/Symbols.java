@@ -6,6 +6,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -43,13 +44,21 @@ final class Symbols {
 
     /** Numbered as by {@link Trace#instruction}. */
     BitSet instructionsOf(Pattern functions) {
+        return instructionsOf((name, range) -> functions.matcher(name).find());
+    }
+
+    /** Those of the functions that have one of these. */
+    BitSet functionsWith(BitSet some) {
+        return instructionsOf((name, range) -> !some.get(range[0], range[1]).isEmpty());
+    }
+
+    private BitSet instructionsOf(BiPredicate<String, int[]> wanted) {
         BitSet instructions = new BitSet();
         names.forEach((start, name) -> {
             Long end = names.higherKey(start);
-            if (end != null
-                    && Trace.instruction(start) < Trace.instruction(end)
-                    && functions.matcher(name).find()) {
-                instructions.set(Trace.instruction(start), Trace.instruction(end));
+            int[] range = {Trace.instruction(start), end == null ? 0 : Trace.instruction(end)};
+            if (range[0] < range[1] && wanted.test(name, range)) {
+                instructions.set(range[0], range[1]);
             }
         });
         return instructions;

@@ -368,7 +368,7 @@ final class Generator {
     }
 
     static Call undisturbed(Call call) {
-        return call.with(Arg.RACE, 0).with(Arg.KILL, false).with(Arg.DELAY, 0);
+        return call.with(Arg.RACE, 0).with(Arg.KILL, false).with(Arg.DELAY, 0).with(Arg.RESUME, 0);
     }
 
     static Call on(CallType type, Range range) {
@@ -449,7 +449,8 @@ final class Generator {
         CallType type = call.type();
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
-            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, RACE, KILL, DELAY -> call.get(arg);
+            case MM, VA, LEN, BEYOND, WAIT, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME -> call.get(arg);
+            case IO -> memory.setup().has(Arg.FILE) ? dice.weighted(2, 1, 1) : 0;
             case OFF ->
                 dice.oneIn(6)
                         ? fit(anyPage(), range.len())

@@ -38,8 +38,8 @@ final class Setups {
         setup = offer(
                 setup,
                 Arg.FILE,
-                dice.weighted(13, 1, setup.has(Arg.UNCHECKED) && setup.get(Arg.ORDER) == kernel.pmdOrder() ? 14 : 0));
-
+                dice.weighted(
+                        12, 2, setup.has(Arg.UNCHECKED) && setup.get(Arg.ORDER) == kernel.pmdOrder() ? 14 : 0, 1));
         setup = offer(setup, Arg.TAGGED, dice.oneIn(3) ? 1 : 0);
         setup = offer(setup, Arg.LOW, dice.oneIn(6) ? 1 : 0);
         setup = offer(setup, Arg.ORIGIN, dice.oneIn(5) ? origin() : 0);
@@ -91,7 +91,7 @@ final class Setups {
 
     /** Settings that are slow to change last for several programs. Swap devices take turns, so a short run has them all. */
     private Call system(int turn) {
-        List<String> devices = List.of("zram", "loop", "brd", "tiny", "file", "one-slot", "loop", "zram");
+        List<String> devices = List.of("zram", "loop", "brd", "tiny", "file", "one-slot", "loop", "zram-backed");
         Call setup =
                 Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice()).with(Arg.READAHEAD, dice.of(0, 0, 1, 2));
         setup = offer(setup, Arg.SWAP, Arg.SWAP.parse(devices.get(turn % devices.size())));
@@ -104,7 +104,9 @@ final class Setups {
         int order = dice.of(2, 2, 3);
         Call small = setup.with(Arg.PAGES, dice.of(4, 4, 8, 8, 16));
         Call large = setup.with(Arg.SMALLER, kernel.has(Feature.MTHP) && dice.oneIn(3));
-        Call chosen = switch (dice.weighted(30, 20, 12, 22, 13, 3)) {
+        // A PMD of 16K pages is 16 times as large, and takes that much longer.
+        boolean dear = kernel.pageSize() > 4096;
+        Call chosen = switch (dice.weighted(30, 20, 12, dear ? 3 : 22, 13, dear ? 1 : 3)) {
             case 0 -> small;
             case 1 -> large.with(Arg.ORDER, order).with(Arg.PAGES, dice.of(2, 3) << order);
             case 2 -> large.with(Arg.ORDER, cont + dice.of(0, 0, 0, 1)).with(Arg.PAGES, dice.of(2, 2, 3) << cont);
@@ -117,6 +119,8 @@ final class Setups {
 
     private Call offer(Call setup, Arg arg, int value) {
         Call changed = setup.with(arg, value);
-        return Limits.consistent(changed) && kernel.lacks(changed, changed) == null ? changed : setup;
+        return Limits.consistent(changed) && kernel.fitsDisk(changed) && kernel.lacks(changed, changed) == null
+                ? changed
+                : setup;
     }
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.translate.Translator;
 import dev.pagetwin.checker.kernel.translate.Untranslatable;
+import dev.pagetwin.checker.kernel.vm.Disk;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.Setting;
@@ -215,11 +216,12 @@ public final class CReproducer {
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
         qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
-        boolean disk = program.uses(Arg.FILE) || program.toString().contains("swap=file");
+        Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
+        boolean needed = program.uses(Arg.FILE) || program.toString().matches("(?s).*(swap=file|\\ndirect\\.).*");
         return Stream.of(
                         "aarch64-linux-gnu-gcc -O2 -static -nostdlib -ffreestanding -fno-stack-protector -mgeneral-regs-only -o init reproducer.c",
-                        disk ? "mke2fs -q -t ext2 -b 4096 -N 16 -m 0 disk.img 6M" : "",
-                        "ls init" + (disk ? " disk.img" : "") + " | cpio -o -H newc >init.cpio",
+                        needed ? "mke2fs -qF " + disk.arguments() : "",
+                        "ls init" + (needed ? " " + disk.image() : "") + " | cpio -o -H newc >init.cpio",
                         String.join(" ", qemu))
                 .map(command -> String.join(" \\\n  ", wrap(command)))
                 .toList();

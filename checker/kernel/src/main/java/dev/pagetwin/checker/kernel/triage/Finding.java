@@ -72,10 +72,19 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return new Finding(program, failure);
     }
 
-    /** Runs the programs on a kernel. A leak must grow so many times. */
+    /** With which a variant can be tried. A crash that a kernel reports during the calls needs none, which is far cheaper. */
+    int readingsOn(Runner runner) {
+        return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
+                ? 0
+                : Runner.FEW_LEAK_READINGS;
+    }
+
+    /** Runs the programs on a kernel. A leak must grow so many times; with 0, nothing after the calls is looked at. */
     Outcome runOn(Runner runner, int leakReadings) {
         // Only what shows after the calls needs the kernel to settle.
-        return failure.call() == 0 ? runner.check(earlier, program, leakReadings) : runner.run(earlier, program, false);
+        return failure.call() == 0 && leakReadings > 0
+                ? runner.check(earlier, program, leakReadings)
+                : runner.run(earlier, program, false);
     }
 
     /** This failure as an outcome of these programs has it, or null. */

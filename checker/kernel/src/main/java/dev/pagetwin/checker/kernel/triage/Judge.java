@@ -141,7 +141,8 @@ public final class Judge {
                 return new Unconfirmed(finding, Reason.BASE_FAILS_OTHERWISE);
             }
         }
-        Finding retimed = Timing.vary(unpatched, cut, variant -> showsAgain(unpatched, variant));
+        int readings = cut.readingsOn(tested);
+        Finding retimed = Timing.vary(unpatched, cut, variant -> showsAgain(unpatched, variant, readings));
         if (retimed != null) {
             return errorPaths(tested, finding) > errorPaths(unpatched, retimed)
                     ? new Unconfirmed(finding, Reason.MORE_ERROR_PATHS)
@@ -186,8 +187,12 @@ public final class Judge {
 
     /** Whether a kernel has the failure on another program. A leak of another size is another leak. */
     private static boolean showsAgain(Runner runner, Finding variant) {
+        return showsAgain(runner, variant, Runner.FEW_LEAK_READINGS);
+    }
+
+    private static boolean showsAgain(Runner runner, Finding variant, int readings) {
         Failure ours = variant.failure();
-        return variant.runOn(runner, Runner.FEW_LEAK_READINGS).failures().stream()
+        return variant.runOn(runner, readings).failures().stream()
                 .anyMatch(theirs -> ours.kind() == Failure.Kind.LEAK
                         ? theirs.sameAs(ours) && theirs.amount() == ours.amount()
                         : failsToo(ours, theirs));

@@ -40,6 +40,7 @@ public final class Shrinker {
     private final Predicate<Finding> wanted;
     private final Predicate<Finding> known;
     private final long costAtStart;
+    private final int readings;
     private final Set<List<Program>> tried = new HashSet<>();
 
     /** Each is smaller than the one before it, and has failed. */
@@ -62,6 +63,7 @@ public final class Shrinker {
         this.wanted = wanted;
         this.known = known;
         this.costAtStart = runner.cost();
+        this.readings = start.readingsOn(runner);
         this.earlier = start.earlier();
         this.program = start.program();
         this.failure = start.failure();
@@ -153,7 +155,7 @@ public final class Shrinker {
     }
 
     private boolean fails(Finding candidate) {
-        Finding found = candidate.in(candidate.runOn(runner, Runner.FEW_LEAK_READINGS));
+        Finding found = candidate.in(candidate.runOn(runner, readings));
         if (found == null || !wanted.test(found)) {
             return false;
         }

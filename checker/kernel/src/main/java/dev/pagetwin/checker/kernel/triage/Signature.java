@@ -59,7 +59,7 @@ public record Signature(String title, SortedSet<String> traits) {
                     case ORDER -> traits.add("large-folios");
                     case MAP -> traits.add(call.is(arg, "droppable") ? "droppable" : "file");
                     case MTE -> traits.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
-                    case PROT, FILE -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
+                    case PROT, FILE, IO -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
                     case UNCHECKED,
                             HANDLER,
                             POOL,

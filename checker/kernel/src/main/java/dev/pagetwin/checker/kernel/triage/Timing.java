@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,7 @@ public final class Timing {
     private static Stream<Finding> together(Finding finding) {
         List<Call> calls = finding.program().calls();
         if (calls.stream()
-                        .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY))
+                        .filter(call -> call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY) || call.has(Arg.RESUME))
                         .count()
                 < 2) {
             return Stream.empty();
@@ -92,6 +93,7 @@ public final class Timing {
                 .flatMap(time -> outwards(numbers)
                         .mapToObj(number -> calls.stream()
                                 .map(call -> moved(moved(call, Arg.FAIL_NTH, number), Arg.DELAY, time * COMMON_STEP))
+                                .map(call -> moved(call, Arg.RESUME, time * COMMON_STEP))
                                 .toList()))
                 .map(moved -> finding.with(new Program(finding.program().setup(), moved)));
     }
@@ -136,6 +138,15 @@ public final class Timing {
     private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
         Call call = finding.program().calls().get(index);
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
+            return call.has(Arg.RESUME)
+                    ? variants(
+                            finding,
+                            index,
+                            Arg.RESUME,
+                            around(call.get(Arg.RESUME)).filter(time -> time > 0 && time <= Arg.RESUME.max()))
+                    : Stream.empty();
+        }
+        if (call.type() == CallType.SLEEP) {
             return Stream.empty();
         }
         Program undisturbed =
@@ -145,13 +156,16 @@ public final class Timing {
         int recorded = call.get(Arg.DELAY);
         long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
         IntStream delays = Stream.of(
-                        IntStream.rangeClosed(1, NEAR)
-                                .flatMap(i -> IntStream.of(recorded + 4 * i * i, recorded - 4 * i * i)),
+                        around(recorded),
                         trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
                         IntStream.range(0, GRID).map(i -> (int) (Math.min(Arg.DELAY.max(), duration) * i / GRID)))
                 .flatMapToInt(some -> some)
                 .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max());
         return variants(finding, index, Arg.DELAY, delays.distinct());
+    }
+
+    private static IntStream around(int time) {
+        return IntStream.rangeClosed(1, NEAR).flatMap(i -> IntStream.of(time + 4 * i * i, time - 4 * i * i));
     }
 
     private static Stream<Finding> variants(Finding finding, int index, Arg arg, IntStream values) {

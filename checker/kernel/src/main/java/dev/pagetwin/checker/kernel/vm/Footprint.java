@@ -16,6 +16,8 @@ public record Footprint(List<Touch> touches, int interrupt) {
 
     public static final Footprint NONE = new Footprint(List.of(), NO_TIME);
 
+    static final int MAX_TOUCHES = 1 << 15;
+
     /** Marks the plugin's record of the interrupt. */
     static final int INTERRUPT_LOCATION = 0;
 
@@ -37,6 +39,13 @@ public record Footprint(List<Touch> touches, int interrupt) {
             boolean writes,
             boolean blind,
             boolean table) {}
+
+    /** Whether it has the whole call, with the time of each touch. The interrupt takes the place of one. */
+    public boolean complete() {
+        return !touches.isEmpty()
+                && touches.size() + 1 < MAX_TOUCHES
+                && touches.get(touches.size() - 1).time != NO_TIME;
+    }
 
     static Footprint decode(ByteBuffer in) {
         List<Touch> touches = new ArrayList<>();

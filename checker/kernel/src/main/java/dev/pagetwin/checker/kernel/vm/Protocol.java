@@ -185,6 +185,7 @@ public final class Protocol {
                         "BRANCH_TAKEN = " + BRANCH_TAKEN,
                         "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
+                        "MAX_TOUCHES = " + Footprint.MAX_TOUCHES,
                         "NO_TIME = " + Footprint.NO_TIME,
                         "INTERRUPT_LOCATION = " + Footprint.INTERRUPT_LOCATION,
                         "NO_CALL = " + NO_CALL,

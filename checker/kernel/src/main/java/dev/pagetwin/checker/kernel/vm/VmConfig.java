@@ -36,6 +36,8 @@ public record VmConfig(
                     Stream.of("8", "16", "32", "64", "96", "128", "192", "256", "512", "1k", "2k")
                             .map(size -> "kmalloc-" + size),
                     Stream.of(
+                            "vm_area_struct",
+                            "maple_node",
                             "mm_struct",
                             "anon_vma",
                             "anon_vma_chain",
@@ -56,13 +58,17 @@ public record VmConfig(
 
     private static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
 
+    /** A larger guest has larger pages. Poisoning its memory at boot, and each of its THPs, would take too long. */
+    private static final int MAX_POISONED_MEGABYTES = 288;
+
+    private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
     /** The README lists what these hide. */
     private static final String COMMAND_LINE =
             "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
-                    + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=4"
+                    + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=6"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge"
                     + " arm64.nomops kvm-arm.mode=nvhe";
 
@@ -94,7 +100,9 @@ public record VmConfig(
 
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
-        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " : "") + parameters;
+        // Poisoning free pages makes a THP several times as dear, so the guest that is slower anyway does it.
+        String poison = megabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
+        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "") + parameters;
         return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, marks, settings, layout);
     }
 
@@ -155,7 +163,9 @@ public record VmConfig(
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
         String memory = " mem=" + visible + "M device_megabyte=" + (RAM_BASE_MEGABYTES + visible);
-        String slabs = unlessGiven("slub_debug=", "ZP," + String.join(",", COUNTED_SLABS));
+        // Without F, SLUB writes its poison and red zones, and never looks at them again.
+        String slabs = unlessGiven(
+                "slub_debug=", (parameters.contains(PAGE_POISON) ? "FZP," : "ZP,") + String.join(",", COUNTED_SLABS));
         command.addAll(List.of(
                 "-append",
                 COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "

@@ -61,7 +61,7 @@ class CallTableTest {
                 .filter(line -> line.startsWith("  needs "))
                 .forEach(line -> Feature.named(line.split("needs |\\|")[1].strip()));
         for (Feature feature : CallTable.features()) {
-            Program probe = Program.parse(feature.probe().replace("CONT", "4").replace("PMD", "9"));
+            Program probe = Program.parse(new Capabilities("", 4096, Map.of(), true).resolve(feature.probe()));
             assertThat(probe.defined()).as(feature.text()).isEqualTo(probe);
         }
     }

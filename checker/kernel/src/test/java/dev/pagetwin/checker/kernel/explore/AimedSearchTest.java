@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The search of {@code check --linux}, on fake kernels. */
 class AimedSearchTest {
-    private static final long AMPLE = 12_000;
+    private static final long AMPLE = 15_000;
 
     private static Run aim(String patched, long budget, CallType... changed) {
         return FakeSearch.of(patched, "", changed).aim(budget, 0, 2);
@@ -44,6 +44,98 @@ class AimedSearchTest {
         assertThat(run.search().statistics().group(Exploration.RIVAL))
                 .containsKey("mlock")
                 .doesNotContainKey("fork");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            setup cpus=2, madvise.cold race=1, mlock | cpus=2
+            madvise.cold race=1, mlock resume=5000   | resume=5000
+            stg tag=3 race=1, madvise.cold           | tag=3
+            """)
+    void itAlsoRacesOnTwoCpusWithTwoPreemptionsAndWithTheCallBeforeIt(String race, String needed) {
+        assertThat(FakeSearch.of("warning made_up on " + race, "", CallType.COLD)
+                        .aimed()
+                        .aim(AMPLE, 0, 2)
+                        .blamed()
+                        .finding()
+                        .program()
+                        .toString())
+                .contains("race=1", needed);
+    }
+
+    @Test
+    void whatOnlyARaceLeavesIsAChangeUnlessSomePreemptionOfTheBaseLeavesIt() {
+        String race = "kept-block on mlock race=1, madvise.cold";
+        String conflict = "slow 0 on mlock race=1, madvise.cold";
+        assertThat(FakeSearch.of(race, conflict, CallType.COLD).aim(AMPLE, 0, 2).changes())
+                .singleElement()
+                .extracting(Change::signature)
+                .isEqualTo("behaviour change in a race: st_blocks");
+        Run later = FakeSearch.of(race + "; shift 1", race, CallType.COLD).aim(AMPLE, 0, 2);
+        assertThat(later.search().statistics().get(Exploration.OUTCOMES)).isPositive();
+        assertThat(later.changes()).isEmpty();
+        assertThat(FakeSearch.of(race, "kept-block on madvise.cold race=1, mlock", CallType.COLD)
+                        .aim(AMPLE, 0, 2)
+                        .changes())
+                .isEmpty();
+    }
+
+    @Test
+    void anOutcomeIsUndecidedIfTheBaseCannotBeRecorded() {
+        Run run = aim("kept-block on mlock race=1, madvise.cold", AMPLE, CallType.COLD);
+        assertThat(run.search().statistics().get(Exploration.UNDECIDED)).isPositive();
+        assertThat(run.changes()).isEmpty();
+    }
+
+    @Test
+    void aFailureOnTheWayToARaceCounts() {
+        String bugs = "branch on setup cpus=2, madvise.cold race=1, mlock; warning made_up on setup kmem=yes, stg";
+        assertThat(FakeSearch.of(bugs, "", CallType.COLD)
+                        .aimed()
+                        .aim(AMPLE, 0, 2)
+                        .blamed()
+                        .finding()
+                        .failure()
+                        .title())
+                .contains("made_up");
+    }
+
+    @Test
+    void aConditionThatOnlyTheBaseHasTellsWaysApart() {
+        FakeSearch search = FakeSearch.of("", "branch on fork, madvise.cold", CallType.COLD);
+        Exploration found = search.aimed().aim(3000, 0, 2).search();
+        assertThat(found.branches()).isEqualTo(new Exploration.Branches(1, 1));
+        assertThat(found.transitions().stream()
+                        .filter(Transition::ranPatch)
+                        .map(Transition::path)
+                        .distinct())
+                .hasSize(2);
+        assertThat(search.aim(3000, 0, 2).search().branches().ran()).isZero();
+    }
+
+    @Test
+    void aSpecialRootGetsEveryCallOnlyWhileThePatchIsNotCovered() {
+        List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
+                .filter(root -> root.name().matches("anon|mthp-low"))
+                .toList();
+        for (boolean incomplete : List.of(false, true)) {
+            Exploration search = FakeSearch.of("", "", CallType.COLD)
+                    .aim(roots, 2000, 0, 2, incomplete)
+                    .search();
+            assertThat(search.transitions().stream()
+                            .filter(one ->
+                                    one.from().root().special() && one.from().depth() == 0)
+                            .map(one -> one.call().type()))
+                    .contains(CallType.COLD)
+                    .matches(types -> types.contains(CallType.MLOCK) == incomplete);
+        }
+    }
+
+    @Test
+    void anOomKillIsABehaviourChange() {
+        assertThat(aim("wrong-result on memory-hog", AMPLE, CallType.MEMORY_HOG).changes())
+                .extracting(Change::signature)
+                .containsExactly("behaviour change: result of memory-hog");
     }
 
     @Test
@@ -115,7 +207,7 @@ class AimedSearchTest {
     @Test
     void aNewWayThroughThePatchIsComparedFirst() {
         Run run = aim(
-                "branch on mlock, fork, madvise.cold; count made_up on mlock, fork, madvise.cold", 8000, CallType.COLD);
+                "branch on mlock, fork, madvise.cold; count made_up on mlock, fork, madvise.cold", 9900, CallType.COLD);
         assertThat(run.search().count(Result.COMPARED)).isLessThan(run.search().ranPatch());
         assertThat(run.changes())
                 .singleElement()
@@ -189,7 +281,8 @@ class AimedSearchTest {
     }
 
     private static Transition made(State from, String call, int path) {
-        return new Transition(from, Call.parse(call), false, path, Result.PASSED, List.of(), null);
+        return new Transition(
+                from, Call.parse(call), false, new Transition.Way(path, 0), Result.PASSED, List.of(), null);
     }
 
     private static State state(long pagemap) {

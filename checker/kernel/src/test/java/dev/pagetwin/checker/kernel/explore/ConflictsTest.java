@@ -3,17 +3,19 @@ package dev.pagetwin.checker.kernel.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.vm.Footprint;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConflictsTest {
     /** What may precede a location, for each {@link KernelCode}. */
-    private static final String KINDS = "[(]+";
+    private static final String KINDS = "[(]<>+";
 
     private static final int FIRST_KIND = 900;
     private static final KernelCode.Instructions CODE = KernelCode.Instructions.of(kind -> {
@@ -76,6 +78,33 @@ class ConflictsTest {
                         .map(point -> point.time() + (point.splitsLocation() ? "*" : ""))
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(points);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            Ab, a, false, 12
+            A b, a, false, ''
+            <LAb>L, <La>L, false, ''
+            <LAb>L, a <L>L, false, 22
+            <LTb>L, '', true, 22
+            """)
+    void anotherCpuComesInWithinASectionIfItNeedsNoLock(String first, String rival, boolean throughMmu, String times) {
+        assertThat(call(first, false).pointsInSections(call(rival, false), throughMmu).stream()
+                        .map(point -> "" + point.time())
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(times);
+    }
+
+    @Test
+    void aMomentIsFoundInAnotherRunByTheNearestCommonLandmark() {
+        List<Trace.Point> ours =
+                List.of(new Trace.Point(100, 0, 1), new Trace.Point(500, 0, 1), new Trace.Point(600, 0, 2));
+        List<Trace.Point> theirs =
+                List.of(new Trace.Point(110, 0, 1), new Trace.Point(300, 0, 3), new Trace.Point(900, 0, 1));
+        Recorder.Profile profile = new Recorder.Profile(call("", false), ours, new int[] {100, 600}, 0);
+        assertThat(Stream.of(120, 590).map(time -> profile.timeIn(theirs, time)))
+                .containsExactly(130, 990);
+        assertThat(Stream.of(50, 100, 300, 590).map(profile::distance)).containsExactly(50, 0, 200, 10);
     }
 
     @Test

@@ -180,7 +180,7 @@ class ExplorerTest {
         assertThat(CallTable.rows())
                 .extracting(CallRow::type)
                 .filteredOn(type -> !made.contains(type))
-                .containsExactly(CallType.SETUP, CallType.MUNMAP_ALL, CallType.MREMAP_FAR, CallType.OBSERVE);
+                .containsExactly(CallType.SETUP, CallType.MUNMAP_ALL, CallType.OBSERVE);
     }
 
     @Test

@@ -59,6 +59,11 @@ record FakeSearch(Kernels kernels, Explorer.Triage triage, FakeKernel unpatched)
                 base == null ? tested : unpatched);
     }
 
+    /** With the changed calls as the changed functions, and as the old code of the base. */
+    FakeSearch aimed() {
+        return new FakeSearch(kernels.aimed(kernels.marks(), kernels.marks()), triage, unpatched);
+    }
+
     Run explore(int depth, int threads) {
         Explorer explorer = new Explorer(kernels, Engine.threads(kernels, threads, this), triage, this);
         return new Run(explorer.explore(ROOT, depth), triage.bugs().all());
@@ -69,10 +74,17 @@ record FakeSearch(Kernels kernels, Explorer.Triage triage, FakeKernel unpatched)
     }
 
     Run aim(List<Root> roots, long budget, long comparisons, int threads) {
+        return aim(roots, budget, comparisons, threads, false);
+    }
+
+    /** {@code incomplete} stands for changed lines that have not run. */
+    Run aim(List<Root> roots, long budget, long comparisons, int threads, boolean incomplete) {
         AimedSearch.Plan plan = new AimedSearch.Plan(budget, comparisons, 1);
         Engine ofBase = Engine.threads(new Kernels(FEATURES, new BitSet(), unpatched, null), threads, this);
         AimedSearch search = new AimedSearch(kernels, Engine.threads(kernels, threads, this), triage, this, plan);
-        return new Run(search.search(roots, ofBase, any -> true), triage.bugs().all());
+        return new Run(
+                search.search(roots, ofBase, new AimedSearch.Others(any -> true, any -> incomplete)),
+                triage.bugs().all());
     }
 
     static List<CallType> steps(Transition transition) {

@@ -31,6 +31,7 @@ class CrashesTest {
             BUG: Bad rss-counter state mm:abcd1234 type:MM_ANONPAGES val:1 | BUG: Bad rss-counter state
             BUG: KASAN: use-after-free in demo+0x1c/0x40 | BUG: KASAN: use-after-free in demo
             BUG kmalloc-128 (Not tainted): Right Redzone overwritten | BUG kmalloc-128
+            pagealloc: memory corruption | pagealloc: memory corruption
             UBSAN: shift-out-of-bounds in mm/demo.c:12:3 | UBSAN: shift-out-of-bounds in mm/demo.c
             demo: Bad swap file entry 00000123 | demo: Bad swap file entry
             demo: Bad swap file entry c00000000000123 | demo: Bad swap file entry

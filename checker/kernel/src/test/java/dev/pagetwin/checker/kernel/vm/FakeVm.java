@@ -95,6 +95,7 @@ public final class FakeVm implements Vm {
         CorrectAnswers correct = new CorrectAnswers(program.setup());
         FakePages pages = new FakePages(program.setup());
         Map<String, Integer> events = new TreeMap<>();
+        int blocks = 0;
         boolean sleeps = calls.stream().anyMatch(call -> call.type() == CallType.SLEEP);
         for (int index = 0; index < calls.size(); index++) {
             long instructions = FakeKernel.CALL_DURATION;
@@ -110,6 +111,7 @@ public final class FakeVm implements Vm {
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug.effect());
                 monitor(answer, index, bug.effect());
+                blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
                 instructions += slow ? bug.amount() : 0;
                 if (bug.effect() == Effect.COUNT || bug.effect() == Effect.UNDISTURBED_COUNT && !sleeps) {
@@ -119,7 +121,12 @@ public final class FakeVm implements Vm {
             pages.make(calls.get(index));
             branch(answer, index, calls.get(index).type(), striking.getOrDefault(index, List.of()));
             events.merge("pgfault", calls.get(index).type().access() ? 1 : 0, Integer::sum);
-            if (calls.get(index).type() == CallType.OBSERVE) {
+            if (calls.get(index).is(Arg.VIEW, "file")) {
+                answer.messages.add(new Message(
+                        Protocol.Message.TEXT,
+                        index,
+                        ("\ffile\nst_blocks " + blocks).getBytes(StandardCharsets.US_ASCII)));
+            } else if (calls.get(index).type() == CallType.OBSERVE) {
                 observe(answer, program, index, pages, events);
             }
             answer.send(Protocol.Message.COST, index, instructions, 0, 0);
@@ -267,11 +274,13 @@ public final class FakeVm implements Vm {
                     index,
                     TEXT,
                     1L << 32 | kernel.window(),
-                    0,
+                    firstInstruction(call.type()),
                     1,
                     TEXT,
-                    2L << 32 | FakeKernel.CALL_DURATION,
-                    0,
+                    kernel.racesUnderSpinlock()
+                            ? 1L << 32 | kernel.window() + 100
+                            : 2L << 32 | FakeKernel.CALL_DURATION,
+                    firstInstruction(call.type()),
                     1);
         }
         long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | firstInstruction(call.type());

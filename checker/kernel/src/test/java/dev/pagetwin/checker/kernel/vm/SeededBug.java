@@ -61,6 +61,8 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         PLAIN_STORE,
         /** A free swap slot has saved tags after the call. */
         ORPHANED_TAGS,
+        /** The file keeps a block. */
+        KEPT_BLOCK,
         /** The type of the call has a marked branch, which is taken only then. This is no bug. */
         BRANCH
     }

@@ -88,6 +88,28 @@ public final class PatchCoverage {
         return knobs;
     }
 
+    /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */
+    public List<String> layouts() {
+        List<String> notes = new ArrayList<>();
+        for (PageTableLayout layout : PageTableLayout.values()) {
+            plans.stream()
+                    .filter(plan -> !plan.sites.isEmpty() && SourceFile.isSource(plan.file.path()))
+                    .filter(plan -> layout.mattersTo(words(plan), tree.options()))
+                    .findFirst()
+                    .ifPresent(
+                            plan -> notes.add(plan.file.path() + ":" + plan.sites.get(0).line + " " + layout.advice()));
+        }
+        return notes;
+    }
+
+    private List<String> words(Plan plan) {
+        List<String> words =
+                new ArrayList<>(tree.file(plan.file.path()).words(plan.hunk.newFirst(), plan.hunk.newLast()));
+        words.addAll(tree.before(plan.file.path()).words(plan.hunk.oldFirst(), plan.hunk.oldLast()));
+        function(plan.file.path(), plan.hunk.newFirst()).ifPresent(function -> words.add(function.name()));
+        return words;
+    }
+
     /** The instructions to aim at. Those of a Makefile's lines are left out: they are whole files. */
     public BitSet marks() {
         BitSet marks = new BitSet();
@@ -95,6 +117,17 @@ public final class PatchCoverage {
                 .filter(plan -> SourceFile.isSource(plan.file.path()))
                 .forEach(plan -> aim(plan).instructions().forEach(marks::set));
         return marks;
+    }
+
+    /** The instructions of the lines that the series adds, without those beside a deletion. */
+    public BitSet added() {
+        BitSet added = new BitSet();
+        plans.stream()
+                .filter(plan -> !plan.deletion && SourceFile.isSource(plan.file.path()))
+                .forEach(plan -> Probe.any(plan.sites.stream().map(Site::probe))
+                        .instructions()
+                        .forEach(added::set));
+        return added;
     }
 
     /** The branch instructions of the changed conditions. Throws {@link SetupException} if a tool fails. */

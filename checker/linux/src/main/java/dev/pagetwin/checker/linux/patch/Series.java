@@ -67,6 +67,20 @@ public record Series(
         return text.lines().filter(line::equals).count();
     }
 
+    /** One patch that takes the whole series back. */
+    public Series reversed() {
+        List<FileChange> back = changes.stream()
+                .map(file -> new FileChange(
+                        file.path,
+                        file.after,
+                        file.before,
+                        file.hunks.stream()
+                                .map(hunk -> new Hunk(hunk.newStart, hunk.newCount, hunk.oldStart, hunk.oldCount))
+                                .toList()))
+                .toList();
+        return new Series(description, patched(), List.of(new Patch(description, base)), back);
+    }
+
     /** The kernel after the last patch. */
     public Overlay patched() {
         return patches.isEmpty() ? base : patches.get(patches.size() - 1).after();

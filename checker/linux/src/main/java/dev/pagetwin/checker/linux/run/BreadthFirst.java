@@ -14,13 +14,11 @@ import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;
-import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -60,7 +58,8 @@ final class BreadthFirst implements Explorer.Monitor {
 
     /** What is known about the base, in a directory of the cache. Without a base it is about the kernel itself. */
     Journal ofBase(Path cache) {
-        VmConfig base = Objects.requireNonNullElse(campaign.base(), campaign.vm());
+        VmConfig base =
+                Objects.requireNonNullElse(campaign.base(), campaign.vm()).withMarks(new BitSet());
         Engine engine = local(new Kernels(campaign.kernel(), new BitSet(), unpatched, null));
         Journal journal = new Journal(cache, campaign.on(base, null), engine, this);
         journals.add(journal);
@@ -68,10 +67,13 @@ final class BreadthFirst implements Explorer.Monitor {
     }
 
     /** Its rounds are too short for a cluster. */
-    Exploration aimed(
-            AimedSearch.Plan plan, Journal ofBase, Explorer.Triage triage, Predicate<List<Program>> interlude) {
-        return new AimedSearch(kernels, resuming(local(kernels)), triage, this, plan)
-                .search(Root.all(campaign.kernel()), ofBase, interlude);
+    Exploration aimed(AimedSearch.Plan plan, Journal ofBase, Explorer.Triage triage, AimedSearch.Others others) {
+        VmConfig base = campaign.base();
+        BitSet functions = triage.runner().functionsWith(campaign.vm().marks());
+        triage.runner().close();
+        Kernels aimed = kernels.aimed(functions, base == null ? new BitSet() : base.marks());
+        return new AimedSearch(aimed, resuming(local(aimed)), triage, this, plan)
+                .search(Root.all(campaign.kernel()), ofBase, others);
     }
 
     private Engine local(Kernels of) {

@@ -56,7 +56,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         summary.add(test());
         List<Change> changes = search.behaviour().changes();
         List<String> culprits = changes.stream()
-                .map(change -> policy.culprit().apply(kernels, change))
+                .map(change -> change.inRace() ? "" : policy.culprit().apply(kernels, change))
                 .toList();
         for (int i = 0; i < changes.size(); i++) {
             Change change = changes.get(i);
@@ -146,9 +146,30 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                         + Phrases.count(counts.get(Exploration.SCHEDULES), "schedule") + ", against "
                         + Phrases.first(RIVALS_SHOWN, rivals));
         summary.detail("rivals", String.join(", ", rivals));
+        summary.detail(
+                "schedules",
+                String.format(
+                        Locale.ROOT,
+                        "%,d with two preemptions, %,d on two CPUs; %s compared with the base",
+                        counts.get(Exploration.PREEMPTED_TWICE),
+                        counts.get(Exploration.ON_TWO_CPUS),
+                        Phrases.count(counts.get(Exploration.OUTCOMES), "outcome")));
+        if (counts.get(Exploration.UNDECIDED) > 0) {
+            summary.line(
+                    LEFT_OUT,
+                    Phrases.count(counts.get(Exploration.UNDECIDED), "outcome")
+                            + " of races that the base may not have");
+        }
     }
 
     private void describeAim(KernelSummary summary) {
+        long special = search.roots().stream().filter(Root::special).count();
+        if (special > 0) {
+            summary.line(
+                    LEFT_OUT,
+                    "at depth 1 in " + Phrases.count(special, "special root") + ", all but "
+                            + Phrases.count(search.statistics().get(Exploration.IN_SPECIAL_ROOTS), "call"));
+        }
         if (kernels.marked()) {
             describeRaces(summary);
             summary.line(
@@ -227,6 +248,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private String everyCall(int depth) {
         Map<String, Long> calls = search.transitions().stream()
                 .filter(one -> 0 <= one.from().depth() && one.from().depth() < depth)
+                .filter(one -> !aimed || !one.from().root().special())
                 .collect(Collectors.groupingBy(one -> one.from().key(), Collectors.counting()));
         long most = calls.values().stream().mapToLong(Long::longValue).max().orElse(0);
         return "every one of up to " + Phrases.count(most, "call") + " in each of "
@@ -250,6 +272,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     }
 
     private static String headline(Change change) {
+        if (change.inRace()) {
+            Transition race = change.example();
+            return "when " + race.call().type().text() + " interrupts "
+                    + race.from().steps().get(0).type().text()
+                    + " in root " + race.from().root().name() + ", " + change.difference()
+                    + "; no preemption of the base has that result";
+        }
         return after(change.example()) + ", " + change.difference() + "; "
                 + Phrases.count(change.transitions().size(), "transition");
     }
@@ -269,7 +298,9 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         if (!change.others().isEmpty()) {
             lines.addAll(Wrap.words("  also: ", Phrases.first(NAMES_SHOWN, List.copyOf(change.others()))));
         }
-        lines.addAll(Wrap.words("  caused by patch ", Output.oneLine(culprit)));
+        if (!culprit.isEmpty()) {
+            lines.addAll(Wrap.words("  caused by patch ", Output.oneLine(culprit)));
+        }
         return lines;
     }
 
@@ -309,6 +340,10 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 search.statistics().get(Exploration.SCHEDULES),
                 "schedulesTried",
                 search.statistics().get(Exploration.TRIED),
+                "schedulesWithTwoPreemptions",
+                search.statistics().get(Exploration.PREEMPTED_TWICE),
+                "schedulesOnTwoCpus",
+                search.statistics().get(Exploration.ON_TWO_CPUS),
                 "levels",
                 Json.array(search.levels(), ExploreReport::json),
                 "branches",
@@ -335,6 +370,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 "was", change.difference().was(),
                 "also", Json.strings(change.others()),
                 "transitions", change.transitions().size(),
+                "ranPatch", change.transitions().stream().anyMatch(Transition::ranPatch),
                 "patch", culprit,
                 "program", json(change.example().program()));
     }

@@ -52,10 +52,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link KernelTarget}. Results accumulate, so that a failure of QEMU loses none. */
 final class KernelRun {
-    /** The budget of a search with random programs alone, and the most that they get for lines that have not run. */
+    /** The budget of a search with random programs alone. */
     static final long DEFAULT_CALLS = 100_000;
 
-    /** The budget for a patch, in the work of average calls. */
+    /** The budget for a patch, in the work of average calls, and the most that random programs get for lines that have not run. */
     static final long PATCH_CALLS = 40_000;
 
     /** Only random programs have races and most settings, so they get at least this part of it. */
@@ -251,7 +251,11 @@ final class KernelRun {
             }
             return !(target.failFast() && random.failed());
         };
-        Exploration search = explore(run, tree.policy(), true, triage -> run.aimed(plan, ofBase, triage, interlude));
+        AimedSearch.Others others = new AimedSearch.Others(interlude, ran -> {
+            ran.or(runner.coverage());
+            return tree.incomplete().test(ran);
+        });
+        Exploration search = explore(run, tree.policy(), true, triage -> run.aimed(plan, ofBase, triage, others));
         if (!failedFast()) {
             OverallProgress.stage(context, 0.8);
             random.search(timed ? Long.MAX_VALUE : reserved + search.unspent());
@@ -292,9 +296,9 @@ final class KernelRun {
             runner.coverage().or(result.coverage());
         }
 
-        /** The default search is doubled, up to {@link #DEFAULT_CALLS}, while its coverage is {@code incomplete}. */
+        /** The default search is doubled, up to {@link #PATCH_CALLS}, while its coverage is {@code incomplete}. */
         void extend(Predicate<BitSet> incomplete) {
-            while (given < DEFAULT_CALLS
+            while (given < PATCH_CALLS
                     && context.budget().equals(Budget.DEFAULT)
                     && !context.stop().requested()
                     && regressions.isEmpty()
@@ -302,7 +306,7 @@ final class KernelRun {
                     && result.bugs().stream().allMatch(Bug::known)
                     && incomplete.test(runner.coverage())) {
                 OverallProgress.stage(context, 0.5);
-                search(Math.min(2 * given, DEFAULT_CALLS));
+                search(Math.min(2 * given, PATCH_CALLS));
                 summary.detail(
                         "budget", "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
             }

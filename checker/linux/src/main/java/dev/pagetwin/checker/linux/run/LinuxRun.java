@@ -5,6 +5,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.kernel.explore.Kernels;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -150,7 +152,8 @@ final class LinuxRun implements AutoCloseable {
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
         budget();
-        Base base = bootBase();
+        coverage.layouts().forEach(note -> summary.line("layout", note));
+        Base base = bootBase(this::oldCode);
         return compare(base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
@@ -236,12 +239,25 @@ final class LinuxRun implements AutoCloseable {
         return coverage;
     }
 
+    /** The instructions of the base that the series changes or deletes, with the branches of their conditions. */
+    private BitSet oldCode(Build base) {
+        Toolchain tools = target.setup().toolchain();
+        PatchCoverage back = PatchCoverage.of(request.tree(), series.reversed(), base, tools, List.of());
+        BitSet marks = back.added();
+        marks.or(back.branches(new Stacks(base, tools)));
+        return marks;
+    }
+
     private @Nullable Base bootBase() {
+        return bootBase(any -> new BitSet());
+    }
+
+    private @Nullable Base bootBase(Function<Build, BitSet> marks) {
         Build build = baseBuild;
         if (build == null) {
             return null;
         }
-        VmConfig vm = kernels.vm(build);
+        VmConfig vm = kernels.vm(build).withMarks(marks.apply(build));
         context.progress().at("booting the base", 0, 0);
         Runner runner = runner(vm);
         try {
