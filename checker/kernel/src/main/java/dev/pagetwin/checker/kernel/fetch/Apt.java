@@ -188,7 +188,7 @@ final class Apt {
                 .filter(name -> names.matcher(name).matches())
                 .forEach(command::add);
         List<Wanted> found = new ArrayList<>();
-        if (command.size() > 3) {
+        if (command.size() > 2) {
             String name = "";
             for (String line : apt(command.toArray(String[]::new)).out().lines().toList()) {
                 if (line.startsWith("Package: ")) {
