@@ -107,12 +107,16 @@ final class Races implements AutoCloseable {
     /**
      * @param rival the one of the two calls that was chosen for its conflicts
      * @param profile of the first call
+     * @param cost what the rival adds to the rank
+     */
+    private record Pair(Race race, Call rival, Recorder.Profile profile, int cost) {}
+
+    /**
      * @param time of the preemption, in instructions from the start of the first call
      * @param resume the same for the second call, or 0 if that is not preempted
      * @param rank the lowest is tried first
      */
-    private record Schedule(
-            Race race, Call rival, Recorder.Profile profile, int cpus, int time, int resume, int rank) {}
+    private record Schedule(Pair pair, int cpus, int time, int resume, int rank) {}
 
     Races(Kernels kernels, Graph graph) {
         Subject.Image base = kernels.base();
@@ -147,7 +151,7 @@ final class Races implements AutoCloseable {
             List<Schedule> next = all.subList(0, Math.min(BATCH, all.size()));
             List<Schedule> batch = new ArrayList<>(next);
             next.clear();
-            batch.sort(Comparator.comparing(one -> one.race().from().key()));
+            batch.sort(Comparator.comparing(one -> one.pair().race().from().key()));
             long before = work();
             for (int i = 0; i < batch.size() && !graph.ended(); i++) {
                 graph.progress("races", work() - start, budget);
@@ -245,7 +249,7 @@ final class Races implements AutoCloseable {
         Set<List<Object>> kinds = new HashSet<>();
         return graph
                 .alphabet(state)
-                .all(call -> mayRace(call) && (isNext(call) || changed.contains(Aim.kind(call)) && !Aim.slow(call)))
+                .all(call -> mayRace(call) && (getsTurn(call) || changed.contains(Aim.kind(call)) && !Aim.slow(call)))
                 .stream()
                 .map(Races::single)
                 .sorted(Comparator.comparing((Call call) -> !changed.contains(Aim.kind(call)))
@@ -257,7 +261,7 @@ final class Races implements AutoCloseable {
     }
 
     /** Recording a slow call, such as {@code kswapd}, costs as much as all others. Calls that resemble a simpler one take turns. */
-    private boolean isNext(Call rival) {
+    private boolean getsTurn(Call rival) {
         CallType type = rival.type();
         return Aim.slow(rival)
                 ? statesPlanned == 0
@@ -351,53 +355,17 @@ final class Races implements AutoCloseable {
         if (race == null) {
             return;
         }
-        int cost = doublings(rival.profile().instructions() / CHEAP);
+        Pair pair = new Pair(
+                race, rival.call(), first.profile(), doublings(rival.profile().instructions() / CHEAP));
         List<Place> places = first.places(second, 1);
-        for (Place place : places) {
-            add(
-                    kind,
-                    new Schedule(
-                            race,
-                            rival.call(),
-                            first.profile(),
-                            1,
-                            place.point().time(),
-                            0,
-                            cost + place.rank()),
-                    place);
-        }
+        places.forEach(place -> add(kind, pair, List.of(place)));
         // The page tables and stacks of kmem=yes would use up a limit.
         if (onTwoCpus != null && !state.path().uses(Arg.LIMIT)) {
-            for (Place place : closest(first.places(second, 2), Integer.MAX_VALUE)) {
-                add(
-                        Kind.TWO_CPUS,
-                        new Schedule(
-                                race,
-                                rival.call(),
-                                first.profile(),
-                                2,
-                                place.point().time(),
-                                0,
-                                cost + place.rank()),
-                        place);
-            }
+            closest(first.places(second, 2), Integer.MAX_VALUE)
+                    .forEach(place -> add(Kind.TWO_CPUS, pair, List.of(place)));
         }
         for (Place back : closest(second.places(first, 1), COMBINED)) {
-            for (Place place : closest(places, COMBINED)) {
-                int rank = cost + place.rank() + back.rank();
-                add(
-                        Kind.TWO_PREEMPTIONS,
-                        new Schedule(
-                                race,
-                                rival.call(),
-                                first.profile(),
-                                1,
-                                place.point().time(),
-                                back.point().time(),
-                                rank),
-                        place,
-                        back);
-            }
+            closest(places, COMBINED).forEach(place -> add(Kind.TWO_PREEMPTIONS, pair, List.of(place, back)));
         }
     }
 
@@ -413,30 +381,33 @@ final class Races implements AutoCloseable {
     }
 
     /** Each earlier schedule with the same places and type of second call pushes it back, and less so each of the same race. */
-    private void add(Kind kind, Schedule one, Place... places) {
-        List<Long> sites = Stream.of(places).map(place -> place.point().site()).toList();
-        int turn = Novelty.count(
-                planned,
-                List.of(sites, one.race.second().type(), one.race.second().len() > 1, kind));
-        turn += doublings(
-                Novelty.count(planned, List.of(one.race.from().key(), one.race.first(), one.race.second(), kind)));
+    private void add(Kind kind, Pair pair, List<Place> places) {
+        Race race = pair.race();
+        List<Long> sites = places.stream().map(place -> place.point().site()).toList();
+        int rank = pair.cost() + places.stream().mapToInt(Place::rank).sum();
+        rank += Novelty.count(
+                planned, List.of(sites, race.second().type(), race.second().len() > 1, kind));
+        rank += doublings(Novelty.count(planned, List.of(race.from().key(), race.first(), race.second(), kind)));
+        int time = places.get(0).point().time();
+        int resume = places.size() > 1 ? places.get(1).point().time() : 0;
         waiting.computeIfAbsent(kind, any -> new ArrayList<>())
-                .add(new Schedule(one.race, one.rival, one.profile, one.cpus, one.time, one.resume, one.rank + turn));
+                .add(new Schedule(pair, kind == Kind.TWO_CPUS ? 2 : 1, time, resume, rank));
         graph.count(Exploration.SCHEDULES, 1);
     }
 
     /** The race is followed by a trip to swap. */
     private void attempt(Schedule schedule, int latency) {
-        Race race = schedule.race();
+        Race race = schedule.pair().race();
         Program path = Race.path(race.from(), schedule.cpus());
         Subject guest = schedule.cpus() > 1 && onTwoCpus != null ? onTwoCpus : subject;
-        List<Object> pair = List.of(race.from().root().name(), race.types());
-        if (failed.contains(pair) || !enter(guest, path)) {
+        List<Object> types = List.of(race.from().root().name(), race.types());
+        if (failed.contains(types) || !enter(guest, path)) {
             return;
         }
         int time = schedule.cpus() == 1
                 ? schedule.time()
-                : schedule.profile()
+                : schedule.pair()
+                        .profile()
                         .timeIn(
                                 landmarks.computeIfAbsent(
                                         List.of(race.from().key(), race.first()),
@@ -458,12 +429,12 @@ final class Races implements AutoCloseable {
                 Exploration.PREEMPTED_TWICE,
                 resume > 0 && endsFirst(outcome.trace(), path.calls().size() + 1) ? 1 : 0);
         graph.count(Exploration.ON_TWO_CPUS, schedule.cpus() - 1);
-        graph.count(Exploration.RIVAL + schedule.rival().type().text(), 1);
+        graph.count(Exploration.RIVAL + schedule.pair().rival().type().text(), 1);
         if (outcome.failure() != null) {
-            failed.add(pair);
+            failed.add(types);
             graph.judge(new Expansion.Failed(outcome.program(), outcome.failures(), null));
         } else if (comparison != null && outcome.paused()) {
-            comparison.add(race, schedule.rival(), time - latency, outcome);
+            comparison.add(race, schedule.pair().rival(), time - latency, outcome);
         }
     }
 

@@ -182,13 +182,14 @@ final class Apt {
     List<Wanted> named(Pattern names) {
         update();
         List<String> command = new ArrayList<>(List.of("apt-cache", "show"));
+        int withoutNames = command.size();
         apt("apt-cache", "pkgnames", "linux-")
                 .out()
                 .lines()
                 .filter(name -> names.matcher(name).matches())
                 .forEach(command::add);
         List<Wanted> found = new ArrayList<>();
-        if (command.size() > 2) {
+        if (command.size() > withoutNames) {
             String name = "";
             for (String line : apt(command.toArray(String[]::new)).out().lines().toList()) {
                 if (line.startsWith("Package: ")) {
