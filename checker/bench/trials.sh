@@ -396,7 +396,7 @@ CASES |= {
     'zram-writeback': Case(1, r'data.* zram\.writeback', 'diff', [edit('drivers/block/zram/zram_drv.c', 'read_from_bdev_async', r'entry \*', '(entry + 1) *')]),
     'hwpoison': Case(1, 'hwpoison', 'diff', [edit('mm/rmap.c', 'try_to_unmap_one', r'\t\t\t\tdec_mm_counter\(mm, mm_counter\(folio\)\);\n', '')]),
     'use-after-free': Case(1, 'memory corruption', 'diff', [edit('mm/mincore.c', 'mincore', r'\tfree_page\(.*\n', r'\g<0>\ttmp[100] = 0;\n')]),
-    'vma-after-free': Case(1, 'Poison overwritten', 'diff', [edit('mm/vma.c', 'remove_vma', r'__vm_area_free\(vma\);', r'__vm_area_free(vma), vma->vm_pgoff = 0;')]),
+    'vma-after-free': Case(1, 'BUG vm_area_struct .*: Object corrupt', 'diff', [edit('mm/vma.c', 'remove_vma', r'__vm_area_free\(vma\);', r'__vm_area_free(vma), vma->vm_pgoff = 0;')]),
     'layout': Case(0, 'layout .*CONFIG_ARM64_VA_BITS_48=y', 'diff', [edit('mm/memory.c', 'free_pud_range', r'\tp4d_clear\(p4d\);\n', r'\g<0>\tcpu_relax();\n')]),
     'atomic-sleep': Case(1, 'sleeping function called', 'diff', [first(MTESWAP, 'mte_invalidate_tags', 'might_sleep();')]),
 }
