@@ -96,17 +96,23 @@ static int device_count;
 static struct region {
 	u8 *start;
 	u64 size;
-	/* For each snapshot, room for a copy of the region. Only writable chunks are valid. */
+	/* For each snapshot, room for a copy of the region. Only copied chunks are valid. */
 	u8 *copies[SNAPSHOTS];
+	struct chunk *chunks;
 } regions[REGIONS];
 
-/* The writable chunks. All others are the same in memory and in both snapshots. */
+/*
+ * The copied chunks. All others are the same in memory and in both snapshots. One that is not
+ * writable is the same in memory and in SNAPSHOT_POINT, so a reset to that need not compare it.
+ */
 static struct chunk {
+	/* NULL unless the chunk is copied. */
 	struct region *region;
 	u64 offset;
 	int idle_resets;
-} *chunks;
-static u32 chunk_count;
+	bool writable;
+} **copied;
+static u32 copied_count;
 
 static bool has_point;
 static u64 clock_size;
@@ -231,24 +237,33 @@ static void copy_chunk(const struct chunk *chunk, int snapshot)
 	       chunk->region->start + chunk->offset, CHUNK_SIZE);
 }
 
-static int protect_chunk(const struct chunk *chunk, int protection)
+static bool set_writable(struct chunk *chunk, bool writable)
 {
-	return mprotect(chunk->region->start + chunk->offset, CHUNK_SIZE, protection);
+	if (mprotect(chunk->region->start + chunk->offset, CHUNK_SIZE,
+	             writable ? PROT_READ | PROT_WRITE : PROT_READ))
+		return false;
+	chunk->writable = writable;
+	chunk->idle_resets = 0;
+	return true;
 }
 
 static void on_first_write(int number, siginfo_t *info, void *unused)
 {
 	for (struct region *region = regions; region < regions + REGIONS; region++) {
-		struct chunk chunk = { region,
-			               ((u8 *)info->si_addr - region->start) & -CHUNK_SIZE };
+		u64 offset = ((u8 *)info->si_addr - region->start) & -CHUNK_SIZE;
+		struct chunk *chunk;
 
-		if (chunk.offset >= region->size)
+		if (offset >= region->size)
 			continue;
-		copy_chunk(&chunk, SNAPSHOT_INITIAL);
-		if (has_point)
-			copy_chunk(&chunk, SNAPSHOT_POINT);
-		chunks[chunk_count++] = chunk;
-		if (!protect_chunk(&chunk, PROT_READ | PROT_WRITE))
+		chunk = &region->chunks[offset / CHUNK_SIZE];
+		if (!chunk->region) {
+			*chunk = (struct chunk){ region, offset };
+			copy_chunk(chunk, SNAPSHOT_INITIAL);
+			if (has_point)
+				copy_chunk(chunk, SNAPSHOT_POINT);
+			copied[copied_count++] = chunk;
+		}
+		if (set_writable(chunk, true))
 			return;
 	}
 	signal(number, SIG_DFL);
@@ -256,7 +271,7 @@ static void on_first_write(int number, siginfo_t *info, void *unused)
 
 static void *allocate(u64 size)
 {
-	void *memory = malloc(size);
+	void *memory = calloc(1, size);
 
 	if (!memory)
 		fail("out of memory for a snapshot");
@@ -274,11 +289,12 @@ static void protect_memory(void)
 
 		for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++)
 			region->copies[snapshot] = allocate(region->size);
+		region->chunks = allocate(region->size / CHUNK_SIZE * sizeof(struct chunk));
 		if (region->size % CHUNK_SIZE || mprotect(region->start, region->size, PROT_READ))
 			fail("cannot write-protect the guest's memory");
 		total += region->size;
 	}
-	chunks = allocate(total / CHUNK_SIZE * sizeof(*chunks));
+	copied = allocate(total / CHUNK_SIZE * sizeof(*copied));
 }
 
 static void add_device(const char *type)
@@ -339,14 +355,22 @@ static bool restore_chunk(const struct chunk *chunk, int snapshot)
 static void restore_memory(int snapshot)
 {
 	has_point = snapshot == SNAPSHOT_POINT;
-	for (u32 i = chunk_count; i--;) {
-		struct chunk *chunk = &chunks[i];
+	for (u32 i = copied_count; i--;) {
+		struct chunk *chunk = copied[i];
 
-		if (restore_chunk(chunk, snapshot))
+		if (has_point && !chunk->writable)
+			continue;
+		/* If the chunk is write-protected, restoring it faults and makes it writable. */
+		if (restore_chunk(chunk, snapshot)) {
 			chunk->idle_resets = 0;
-		else if (!has_point && ++chunk->idle_resets > MAX_IDLE_RESETS &&
-		         !protect_chunk(chunk, PROT_READ))
-			*chunk = chunks[--chunk_count];
+			continue;
+		}
+		if (chunk->writable && ++chunk->idle_resets > MAX_IDLE_RESETS)
+			set_writable(chunk, false);
+		if (!has_point && !chunk->writable) {
+			chunk->region = NULL;
+			copied[i] = copied[--copied_count];
+		}
 	}
 }
 
@@ -400,8 +424,10 @@ static void save(void *cpu, u64 snapshot)
 		protect_memory();
 	}
 	has_point = snapshot == SNAPSHOT_POINT;
-	for (u32 i = 0; i < chunk_count; i++)
-		copy_chunk(&chunks[i], snapshot);
+	for (u32 i = 0; i < copied_count; i++) {
+		if (copied[i]->writable)
+			copy_chunk(copied[i], snapshot);
+	}
 	save_devices(&snapshots[snapshot]);
 	/* The first run must start like every later one. */
 	restore_devices(&snapshots[snapshot]);

@@ -159,6 +159,32 @@ class SnapshotTest {
         }
     }
 
+    /** The plugin write-protects what several restores in a row found unchanged. */
+    @Test
+    void memoryThatWasIdleSinceASavedPointIsRestored() {
+        try (Vm vm = QemuVm.boot(stock())) {
+            List<Object> expected = contents(vm.run(RACE, true));
+            vm.reset();
+            for (int point : List.of(3, 4)) {
+                vm.runTo(RACE, point, true);
+                vm.save();
+                restoreOften(vm);
+            }
+            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+            vm.restore();
+            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+            restoreOften(vm);
+            vm.reset();
+            assertThat(contents(vm.run(RACE, true))).isEqualTo(expected);
+        }
+    }
+
+    private static void restoreOften(Vm vm) {
+        for (int i = 0; i < 30; i++) {
+            vm.restore();
+        }
+    }
+
     @Test
     void aQemuWithoutItsInternalsLoadsThePlugin(@TempDir Path directory) throws IOException {
         VmConfig stock = stock();
