@@ -53,7 +53,7 @@ def main():
     parser.add_argument('tree', type=Path)
     parser.add_argument('numbers', nargs='*')
     parser.add_argument('--fixes', type=Path, metavar='OLD', help='take back fixes; OLD is the tree of Linux 6.12.107')
-    parser.add_argument('--tuning', action='store_true', help='only the 30 fixes on which the search was tuned')
+    parser.add_argument('--tuning', action='store_true', help='only the fixes on which the search was tuned')
     parser.add_argument('--keep', type=Path, help='a directory for the reports. They may hold security bugs')
     options = parser.parse_intermixed_args()
     table = 'fixes.tsv' if options.fixes else 'mutants.tsv'
@@ -73,7 +73,8 @@ def main():
 
 
 def tuning_set(numbers):
-    return set(random.Random(1).sample(list(numbers), 30))
+    """Thirty are drawn. The root shmem-thp-tail was added after fix 24 was missed."""
+    return set(random.Random(1).sample(list(numbers), 30)) | {'24'}
 
 
 if __name__ == '__main__':
