@@ -125,7 +125,7 @@ public final class Judge {
         Failure ours = finding.failure();
         Finding cut = finding.cut();
         boolean familiar = seen(finding) || listed(finding);
-        if (familiar && !runsPatch(cut)) {
+        if (familiar && !runsPatch(unpatched, cut)) {
             return known(finding, Rule.NO_CHANGED_CODE);
         }
         Failure theirs = otherThanLeak(unpatched, cut);
@@ -159,8 +159,12 @@ public final class Judge {
                 : unlessInterrupted(new New(finding));
     }
 
-    private boolean runsPatch(Finding finding) {
-        return marks.isEmpty() || tested.coverageOf(finding.programs()).intersects(marks);
+    /** Only the base can run a line that the patch deletes. */
+    private boolean runsPatch(Runner unpatched, Finding finding) {
+        BitSet old = unpatched.image().marks();
+        return marks.isEmpty()
+                || tested.coverageOf(finding.programs()).intersects(marks)
+                || !old.isEmpty() && unpatched.coverageOf(finding.programs()).intersects(old);
     }
 
     private static @Nullable Failure otherThanLeak(Runner runner, Finding finding) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -17,6 +18,11 @@ public interface Vm extends AutoCloseable {
         /** Takes back a VM that was booted for this setup. */
         default void release(Call setup, Vm vm) {
             vm.close();
+        }
+
+        /** The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown. */
+        default BitSet marks() {
+            return new BitSet();
         }
 
         /** The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow that. */

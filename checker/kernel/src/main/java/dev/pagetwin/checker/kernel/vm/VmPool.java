@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
@@ -42,6 +43,11 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     private synchronized void keep(Call setup, Vm vm) {
         idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).push(vm);
+    }
+
+    @Override
+    public BitSet marks() {
+        return image.marks();
     }
 
     @Override

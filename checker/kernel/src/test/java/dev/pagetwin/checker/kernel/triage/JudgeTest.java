@@ -12,6 +12,8 @@ import dev.pagetwin.checker.kernel.triage.Judgement.Rule;
 import dev.pagetwin.checker.kernel.triage.Judgement.Unconfirmed;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -140,13 +142,48 @@ class JudgeTest {
     @CsvSource({"MREMAP, lost data, true", "MLOCK, lost data, false", "MREMAP, lost tags, false"})
     void aListedBugIsKnownIfNoChangedLineRan(CallType changed, String listed, boolean known) {
         String patched = "lost-data on mlock, read";
-        BitSet marks = new BitSet();
-        marks.set(FakeVm.firstInstruction(changed));
         Judge judge = new Judge(
-                runner(patched), ALL_FEATURES, runner(""), marks, List.of(Signature.parse(listed)), Stop.NEVER);
+                runner(patched),
+                ALL_FEATURES,
+                runner(""),
+                marksOf(changed),
+                List.of(Signature.parse(listed)),
+                Stop.NEVER);
         Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
         assertThat(judgement)
                 .isEqualTo(known ? new Known(judgement.finding(), Rule.NO_CHANGED_CODE) : new New(judgement.finding()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MREMAP, true", "MLOCK, false"})
+    void aListedBugIsNewIfTheBaseRunsADeletedLine(CallType deleted, boolean known) {
+        String patched = "lost-data on mlock, read";
+        Vm.Image base = new Vm.Image() {
+            @Override
+            public Vm boot(Call setup) {
+                return FakeKernel.parse("").boot(setup);
+            }
+
+            @Override
+            public BitSet marks() {
+                return marksOf(deleted);
+            }
+        };
+        List<Signature> listed = List.of(Signature.parse("lost data"));
+        Judge judge = new Judge(
+                runner(patched),
+                ALL_FEATURES,
+                new Runner(new VmPool(base)),
+                marksOf(CallType.MREMAP),
+                listed,
+                Stop.NEVER);
+        assertThat(judge.judge(finding(patched, PROGRAM), true)).isInstanceOf(known ? Known.class : New.class);
+    }
+
+    private static BitSet marksOf(CallType changed) {
+        BitSet marks = new BitSet();
+        marks.set(FakeVm.firstInstruction(changed));
+        return marks;
     }
 
     @ParameterizedTest

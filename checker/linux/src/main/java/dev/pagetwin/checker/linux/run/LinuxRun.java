@@ -42,7 +42,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -153,7 +152,7 @@ final class LinuxRun implements AutoCloseable {
         }
         budget();
         coverage.layouts().forEach(note -> summary.line("layout", note));
-        Base base = bootBase(this::oldCode);
+        Base base = bootBase();
         return compare(base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
@@ -249,15 +248,11 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private @Nullable Base bootBase() {
-        return bootBase(any -> new BitSet());
-    }
-
-    private @Nullable Base bootBase(Function<Build, BitSet> marks) {
         Build build = baseBuild;
         if (build == null) {
             return null;
         }
-        VmConfig vm = kernels.vm(build).withMarks(marks.apply(build));
+        VmConfig vm = kernels.vm(build).withMarks(oldCode(build));
         context.progress().at("booting the base", 0, 0);
         Runner runner = runner(vm);
         try {
