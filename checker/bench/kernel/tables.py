@@ -9,7 +9,6 @@ import verdicts
 
 HERE = pathlib.Path(__file__).parent
 MARK = '<!-- tables.py writes the rest. -->\n'
-FOUND_BY_90AA1BE7 = set('10 19 20 24 32 36 52 59 75 81 85 89 90 94 100 104 106 114 115 119 130'.split())
 FILES = 'memory rmap swapfile mremap madvise migrate mteswap contpte huge_memory shmem userfaultfd'.split()
 
 
@@ -49,8 +48,8 @@ def fixes(results):
     need = {number: row[0].split(';')[0] for number, row in needs.items()}
     tuned = verdicts.tuning_set(listed)
     groups = {'all': set(listed), 'a program loses or misreads its own data': {number for number, row in listed.items() if row[3] == 'yes'},
-              'races that 90aa1be7 missed': {number for number in listed if need[number] == 'race'} - FOUND_BY_90AA1BE7,
-              'tuned on': tuned, 'not tuned on': set(listed) - tuned}
+              'races that 90aa1be7 missed': {number for number in listed if need[number] == 'race'} - verdicts.FOUND_BY_90AA1BE7,
+              'found by 90aa1be7': verdicts.FOUND_BY_90AA1BE7, 'tuned on': tuned, 'not tuned on': set(listed) - tuned}
     yield '## Real fixes'
     yield f'From commit {commits.pop()}. Each fix was taken back alone, and checked once. A behaviour change counts if its program runs the reverted lines.'
     yield table(['fixes', 'FAIL', 'only a behaviour change', 'either'], [

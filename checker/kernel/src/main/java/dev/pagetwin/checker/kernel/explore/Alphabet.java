@@ -76,6 +76,8 @@ final class Alphabet {
         calls.addAll(root.awaitIo(Root.alive(memory).get(0)));
         // A third process adds states, and no new kind of sharing.
         calls.removeIf(call -> !memory.defines(call) || call.is(Arg.CHILD, "C"));
+        calls.removeIf(call ->
+                call.has(Arg.ENDS_WP) && !memory.vma(call.mm(), call.va()).has(Vma.Flag.UFFD_WP));
         return usable(calls);
     }
 
@@ -177,13 +179,13 @@ final class Alphabet {
                 .with(Arg.SWAP, root.setup().get(Arg.SWAP));
     }
 
-    /** The window that has most of a process's pages; after MREMAP_DONTUNMAP, the destination. */
+    /** The window that has most of a process's pages; after MREMAP_DONTUNMAP, the destination, but not the root's target. */
     private Range folio(int mm) {
         return folios.computeIfAbsent(
                 mm,
                 any -> root.windowsOf(memory, mm).stream()
                         .max(Comparator.comparingLong((Range window) -> Root.mappedPages(memory, window))
-                                .thenComparingInt(Range::va))
+                                .thenComparingInt(window -> root.hasTarget() ? -window.va() : window.va()))
                         .orElseThrow());
     }
 
@@ -209,12 +211,14 @@ final class Alphabet {
                 .with(Arg.TO, to);
     }
 
-    /** mremap moves to a misaligned place, to an aligned one, or grows in place. */
+    /** Pages move to a misaligned place and to an aligned one. mremap also grows a VMA in place. */
     private List<Call> destinations(Call call) {
         List<Call> calls = new ArrayList<>(List.of(call));
-        if (call.type() == CallType.MREMAP) {
+        if (call.type() == CallType.MREMAP || call.type() == CallType.UFFD_MOVE && root.hasTarget()) {
             calls.add(
                     call.with(Arg.TO, root.size() + call.va() - folio(call.mm()).va()));
+        }
+        if (call.type() == CallType.MREMAP) {
             calls.add(call.with(Arg.TO, call.va()).with(Arg.GROW, 1).with(Arg.DONTUNMAP, false));
         }
         return calls;

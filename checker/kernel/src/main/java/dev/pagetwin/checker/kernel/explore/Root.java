@@ -55,9 +55,11 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
                 ? Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER))
                 : huge == kernel.pmdOrder() || kernel.pageSize() > 4096 ? 1 : 2;
         Call mmap = Call.parse("mmap " + columns[2]).with(Arg.LEN, pages);
-        // The last window is misaligned. A wide mapping goes on over all others.
+        // The third window is misaligned. Huge pages of hugetlb or on disk cannot have it. A wide mapping goes on over
+        // all others.
+        boolean aligned = huge > 0 || setup.is(Arg.FILE, "text");
         List<Integer> windows =
-                mmap.has(Arg.WIDE) ? List.of(0) : huge == 0 ? List.of(0, pages, 2 * pages + 1) : List.of(0, pages);
+                mmap.has(Arg.WIDE) ? List.of(0) : aligned ? List.of(0, pages) : List.of(0, pages, 2 * pages + 1);
         setup = setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages));
         if (setup.has(Arg.BELOW)) {
             setup = setup.with(Arg.BELOW, (pages + 1) / 2);
@@ -86,6 +88,11 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
         return then.contains("guest");
     }
 
+    /** Whether the second window has an empty VMA, into which userfaultfd can move pages. */
+    boolean hasTarget() {
+        return then.contains("target");
+    }
+
     /** Maps and writes the folio. Untagged pages get equal data, so that KSM can merge them. */
     public Program program() {
         List<Call> calls = new ArrayList<>(List.of(mmap));
@@ -93,7 +100,8 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
         boolean tailOnly = then.contains("tail-only");
         boolean unwritten = then.contains("unwritten");
         calls.addAll(tailOnly || unwritten ? List.of(on(CallType.LOAD, folio)) : List.of());
-        for (Range range : unwritten ? List.<Range>of() : tailOnly ? List.of(folio.page(size() - 1)) : written(folio)) {
+        List<Range> stores = tailOnly ? List.of(folio.page(size() - 1)) : written(folio);
+        for (Range range : unwritten || then.contains("untouched") ? List.<Range>of() : stores) {
             Call store = on(CallType.STORE, range).with(Arg.DATA, 1 + range.va() % 2);
             if (Alphabet.mapsFile(mmap)) {
                 // A hole or a new size can begin within a page.
@@ -110,14 +118,22 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
 
     private List<Call> calls(String step, Range folio) {
         return switch (step) {
-            case "tail-only", "unwritten" -> List.of();
+            case "tail-only", "unwritten", "untouched" -> List.of();
+            case "target" ->
+                List.of(
+                        mmap.with(Arg.VA, size()),
+                        on(CallType.UFFD_REGISTER, new Range(0, size(), size())).with(Arg.MODE, "missing+wp"));
             case "guest" ->
                 List.of(on(CallType.GUEST_STG, folio).with(Arg.TAG, 3).with(Arg.VARY, true));
             case "aged" -> List.of(on(CallType.COLD, folio), on(CallType.LOAD, folio.page(size() - 1)));
             case "use-up-pool" -> List.of(on(CallType.FALLOCATE, folio).with(Arg.OFF, size()));
             case "swap-out" -> eviction(List.of(folio));
             case "swap-in" -> List.of(on(CallType.READ, folio));
-            default -> List.of(Call.parse(step).with(Arg.LEN, size()));
+            default ->
+                List.of(
+                        step.contains("len=")
+                                ? Call.parse(step)
+                                : Call.parse(step).with(Arg.LEN, size()));
         };
     }
 
@@ -168,13 +184,19 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
         return List.of(by(CallType.OBSERVE, alive(memory).get(0)).with(Arg.VIEW, "system"));
     }
 
-    /** The calls that send pages to swap and read them back, which shows lost dirty bits and tags. */
+    /** The calls that send pages to swap and read them back, which shows lost dirty bits and tags. Only a store shows whether userfaultfd protects a page. */
     List<Call> trip(Memory memory) {
         List<Call> calls = eviction(allWindows(memory));
         if (hasGuest()) {
             allWindows(memory).forEach(window -> calls.add(on(CallType.GUEST_LDG, window)));
         }
-        allWindows(memory).forEach(window -> samples(window).forEach(page -> calls.add(on(CallType.READ, page))));
+        List<Range> pages = allWindows(memory).stream()
+                .flatMap(window -> samples(window).stream())
+                .toList();
+        pages.forEach(page -> calls.add(on(CallType.READ, page)));
+        pages.stream()
+                .filter(page -> memory.vma(page.mm(), page.va()).registered())
+                .forEach(page -> calls.add(on(CallType.STORE, page).with(Arg.DATA, 41)));
         return calls;
     }
 

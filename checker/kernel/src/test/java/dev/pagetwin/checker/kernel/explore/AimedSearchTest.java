@@ -207,7 +207,10 @@ class AimedSearchTest {
     @Test
     void aNewWayThroughThePatchIsComparedFirst() {
         Run run = aim(
-                "branch on mlock, fork, madvise.cold; count made_up on mlock, fork, madvise.cold", 9900, CallType.COLD);
+                "branch on mlock, fork, madvise.cold; count made_up on mlock, fork, madvise.cold",
+                AMPLE,
+                CallType.COLD);
+        assertThat(run.search().levels()).allMatch(Level::complete);
         assertThat(run.search().count(Result.COMPARED)).isLessThan(run.search().ranPatch());
         assertThat(run.changes())
                 .singleElement()
