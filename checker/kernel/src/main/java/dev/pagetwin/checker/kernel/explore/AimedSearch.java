@@ -167,7 +167,10 @@ public final class AimedSearch {
         graph.transitions().forEach(one -> missing.add(one.call().type()));
         missing.removeAll(blocks.keySet());
         nearMisses.keySet().forEach(one -> missing.remove(one.call().type()));
-        boolean all = !graph.ended() && (!unreachedFunctions().isEmpty() || incomplete.test(graph.coverage()));
+        // The coverage includes the start of a program, which may run the patch although no call does.
+        boolean missed = kernels.marked() && blocks.isEmpty();
+        boolean all =
+                !graph.ended() && (missed || !unreachedFunctions().isEmpty() || incomplete.test(graph.coverage()));
         int before = graph.size();
         monitor.stage(0.08);
         Sweep special = new Sweep(

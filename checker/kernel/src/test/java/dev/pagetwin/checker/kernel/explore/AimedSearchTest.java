@@ -132,6 +132,20 @@ class AimedSearchTest {
     }
 
     @Test
+    void aSpecialRootGetsEveryCallIfNoCallHasRunThePatch() {
+        List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
+                .filter(root -> root.name().matches("anon|mthp-low"))
+                .toList();
+        assertThat(FakeSearch.of("", "", CallType.MUNMAP_ALL)
+                        .aim(roots, 2000, 0, 2)
+                        .search()
+                        .transitions())
+                .anyMatch(one -> one.from().root().special()
+                        && one.from().depth() == 0
+                        && one.call().type() == CallType.MLOCK);
+    }
+
+    @Test
     void anOomKillIsABehaviourChange() {
         assertThat(aim("wrong-result on memory-hog", AMPLE, CallType.MEMORY_HOG).changes())
                 .extracting(Change::signature)
