@@ -138,10 +138,13 @@ class CheckLinuxTest {
     @Test
     void bugOfOnePatchIsBlamedShrunkAndReplayed() throws IOException {
         String first = patch("mm: count mappings", "mmap", HARMLESS);
-        Ran ran = check(
-                first,
-                patch("mm: uncharge less", "munmap", seed("leak 4 committed memory on fork, munmap")),
-                patch("mm: count forks", "fork", HARMLESS));
+        Output.write(
+                directory.resolve("series.mbox"),
+                first
+                        + patch("mm: uncharge less", "munmap", seed("leak 4 committed memory on fork, munmap"))
+                        + patch("mm: count forks", "fork", HARMLESS));
+        // A tenth of the default budget finds a leak after two calls only by chance.
+        Ran ran = linux.run(directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words()).contains("leaked committed memory", "First failing patch: 2/3 mm: uncharge less");
