@@ -28,6 +28,12 @@ class AimedSearchTest {
         return FakeSearch.of(patched, "", changed).aim(budget, 0, 2);
     }
 
+    private static List<Root> roots(String pattern) {
+        return Root.all(FakeSearch.FEATURES).stream()
+                .filter(root -> root.name().matches(pattern))
+                .toList();
+    }
+
     @Test
     void aBugThatNeedsThreeCallsIsFound() {
         Run run = aim("lost-data on mlock, fork, madvise.cold mm=B va=3, read", AMPLE, CallType.COLD);
@@ -115,9 +121,7 @@ class AimedSearchTest {
 
     @Test
     void aSpecialRootGetsEveryCallOnlyWhileThePatchIsNotCovered() {
-        List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
-                .filter(root -> root.name().matches("anon|mthp-low"))
-                .toList();
+        List<Root> roots = roots("anon|mthp-low");
         for (boolean incomplete : List.of(false, true)) {
             Exploration search = FakeSearch.of("", "", CallType.COLD)
                     .aim(roots, 2000, 0, 2, incomplete)
@@ -133,9 +137,7 @@ class AimedSearchTest {
 
     @Test
     void aSpecialRootGetsEveryCallIfNoCallHasRunThePatch() {
-        List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
-                .filter(root -> root.name().matches("anon|mthp-low"))
-                .toList();
+        List<Root> roots = roots("anon|mthp-low");
         assertThat(FakeSearch.of("", "", CallType.MUNMAP_ALL)
                         .aim(roots, 2000, 0, 2)
                         .search()
@@ -180,9 +182,7 @@ class AimedSearchTest {
 
     @Test
     void aCallThatEndsAnotherRootIsStillMadeAndCounted() {
-        List<Root> roots = Root.all(FakeSearch.FEATURES).stream()
-                .filter(root -> root.name().startsWith("anon-swap"))
-                .toList();
+        List<Root> roots = roots("anon-swap.*");
         assertThat(FakeSearch.of("", "", CallType.COLD)
                         .aim(roots, 2000, 0, 2)
                         .search()
