@@ -3,7 +3,7 @@
  * A QEMU plugin that connects the executor to the host through QEMU's stdin and stdout. The guest's
  * clock stands still while the plugin waits, so a run does not depend on the host's speed. The
  * plugin also watches page tables, counts instructions, and records which kernel code ran. It knows
- * the arm64 architecture, and only state.c knows Linux.
+ * the arm64 architecture, and only state.c knows Linux's structures.
  */
 #define _GNU_SOURCE
 #include <link.h>
@@ -17,6 +17,7 @@
 
 #include "protocol.h"
 
+#include "fastpath.h"
 #include "footprint.h"
 #include "guest.h"
 #include "monitor.h"
@@ -76,7 +77,7 @@ static u8 marks[TEXT_INSTRUCTIONS / 8];
 /* The last stays empty. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
-static int monitoring, footprints;
+static int monitoring, footprints, fast_paths;
 /* What this QEMU lacks for snapshots, or NULL. */
 static const char *lacking;
 /* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
@@ -136,7 +137,10 @@ static void find_registers(void)
 u64 read_register(int which)
 {
 	static struct array *bytes;
+	u64 value;
 
+	if (fastpath_read_register(which, &value))
+		return value;
 	if (!bytes)
 		find_registers();
 	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
@@ -196,7 +200,11 @@ void *physical(u64 address)
 {
 	u64 offset = address - RAM_BASE;
 
-	return offset < NODES * node_size ? nodes[offset / node_size] + offset % node_size : NULL;
+	for (int node = 0; node < NODES; node++, offset -= node_size) {
+		if (offset < node_size)
+			return nodes[node] + offset;
+	}
+	return NULL;
 }
 
 struct tables tables_of(int ttbr)
@@ -229,7 +237,7 @@ u64 walk(const struct tables *tables, u64 address, int *shift)
 	*shift = root_shift(tables);
 	for (;; *shift -= index_bits) {
 		u64 *entry =
-			physical(table + (address >> *shift) % (1 << index_bits) * sizeof(u64));
+			physical(table + (address >> *shift) % (1UL << index_bits) * sizeof(u64));
 
 		if (!entry)
 			return 0;
@@ -412,9 +420,9 @@ static void on_hypercall(unsigned int cpu, void *rest)
 {
 	struct tables tables = tables_of(TTBR0);
 	u64 address = read_register(X0);
-	struct message *message = address % sizeof(*message)
-	                                  ? NULL
-	                                  : physical(translate(&tables, address, PTE_READ_ONLY));
+	u64 frame =
+		address % sizeof(struct message) ? 0 : translate(&tables, address, PTE_READ_ONLY);
+	struct message *message = physical(frame);
 
 	if (!message || message->done)
 		return;
@@ -431,6 +439,7 @@ static void on_hypercall(unsigned int cpu, void *rest)
 			finish_request(message->type, &message->result, sizeof(message->result));
 		next_request(cpu, __builtin_return_address(0));
 	}
+	snapshot_announce(frame);
 	answer(cpu, &tables, message);
 	message->done = 1;
 }
@@ -575,12 +584,14 @@ static void instrument_with_calls(void *block, struct block *record, u64 count, 
 #define COUNTER(member) ((struct counter){ scoreboard, offsetof(struct counters, member) })
 
 /* Faster, but inline counters are per CPU. */
-static void instrument_inline(void *block, struct block *record, u64 count, int point)
+static void instrument_inline(void *block, struct block *record, u64 count, int point, int loops)
 {
 	qemu_plugin_register_vcpu_tb_exec_inline_per_vcpu(block, INLINE_ADD, COUNTER(instructions),
 	                                                  count);
-	qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_stall, READS_REGISTERS, IF_GREATER,
-	                                          COUNTER(instructions), STALL_INSTRUCTIONS, NULL);
+	if (loops)
+		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_stall, READS_REGISTERS,
+		                                          IF_GREATER, COUNTER(instructions),
+		                                          STALL_INSTRUCTIONS, NULL);
 	if (record)
 		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_first_run, NO_REGISTERS,
 		                                          IF_EQUAL, COUNTER(ran[record - blocks]),
@@ -619,6 +630,15 @@ static int tests_register(u32 instruction)
 	return (instruction & 0x7c000000) == 0x34000000;
 }
 
+/* Of a block's last instruction. An endless loop has at least one block of which this is true. */
+static int may_close_loop(u32 last)
+{
+	int bl = last >> 26 == 0x25, tests_bit = tests_register(last) && last >> 25 & 1;
+	int distance = (int)(last << (tests_bit ? 13 : 8)) >> (tests_bit ? 18 : 13);
+
+	return !bl && !((tests_flags(last) || tests_register(last)) && distance > 0);
+}
+
 static int condition_holds(int condition)
 {
 	u32 flags = read_register(PSTATE) >> 28;
@@ -655,11 +675,14 @@ static void on_translate(void *block, void *unused)
 	u32 count = qemu_plugin_tb_n_insns(block);
 	struct block *record = NULL;
 	int point = 0;
+	u32 word = 0;
 
 	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
 	if (!node_size) {
 		map_memory();
 		monitor_prepare(NODES * node_size, cpus);
+		if (fast_paths && fastpath_install(address))
+			emit(MESSAGE_FAST_PATHS, 0, "", 0);
 	}
 	if (address >> 63) {
 		record = record_of(address / sizeof(u32) % TEXT_INSTRUCTIONS, count);
@@ -667,7 +690,6 @@ static void on_translate(void *block, void *unused)
 	}
 	for (u32 i = 0; i < count; i++) {
 		void *instruction = qemu_plugin_tb_get_insn(block, i);
-		u32 word = 0;
 
 		qemu_plugin_insn_data(instruction, &word, sizeof(word));
 		point |= record && opens_window(word);
@@ -690,7 +712,10 @@ static void on_translate(void *block, void *unused)
 				instruction, record ? on_firmware_call : on_hypercall,
 				READS_REGISTERS, (void *)(u64)(count - i));
 	}
-	(cpus == 1 ? instrument_inline : instrument_with_calls)(block, record, count, point);
+	if (cpus == 1)
+		instrument_inline(block, record, count, point, may_close_loop(word));
+	else
+		instrument_with_calls(block, record, count, point);
 }
 
 static void on_translate_with_id(u64 id, void *block)
@@ -745,10 +770,14 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 	receive(&size, sizeof(size));
 	receive(settings, size);
 	cpus = machine->cpus;
-	monitoring = argc;
-	footprints = argc == 2;
-	if (argc)
-		state_prepare(argv[0]);
+	for (int i = 0; i < argc; i++) {
+		footprints |= !strcmp(argv[i], "footprints=on");
+		fast_paths |= !strcmp(argv[i], "fastpaths=on");
+		if (!strncmp(argv[i], "layout=", strlen("layout="))) {
+			monitoring = 1;
+			state_prepare(argv[i]);
+		}
+	}
 	lacking = snapshot_prepare();
 	if (lacking)
 		emit(MESSAGE_LACKING, 0, lacking, strlen(lacking));

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * All that the plugin needs of QEMU beyond the plugin interface. None of it is stable, so the host
- * tests the snapshots after each boot.
+ * Snapshots need more of QEMU than the plugin interface. None of that is stable, so the host tests
+ * them after each boot.
  *
  * QEMU's own loadvm is slow and drops all translated code. Here its migration code saves only the
  * CPUs, the GIC and the UART, since the guest leaves other devices alone after its boot. RAM and
- * tags are write-protected, and a chunk is copied before its first write.
+ * tags are write-protected, and a chunk is copied before its first write. The fast paths announce
+ * writes instead, which spares the page faults.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -23,7 +24,6 @@
 
 #include "snapshot.h"
 
-/* A QEMU that can load modules exports these. They are weak, so that any other loads the plugin. */
 #define INTERNALS(X)                                                                             \
 	X(void *, qemu_get_cpu, (int index))                                                     \
 	X(void, async_run_on_cpu, (void *cpu, void (*work)(void *cpu, u64 data), u64 data))      \
@@ -63,12 +63,14 @@ struct layout {
 	int version;
 };
 
-#define DECLARE(type, name, suffix) extern __attribute__((weak)) type name suffix;
-INTERNALS(DECLARE)
+INTERNALS(DECLARE_INTERNAL)
 
 enum {
 	/* Each writable chunk may be a VMA, and a process gets 65530 of those. */
 	CHUNK_SIZE = 16384,
+	/* Where writes are announced, a chunk is one of QEMU's pages or its tags. */
+	ANNOUNCED_SIZE = 4096,
+	BYTES_PER_TAG_BYTE = 32,
 	/* The unit of comparison. */
 	PIECE_SIZE = 1024,
 	/* A fault costs about as much as this many comparisons of a chunk. */
@@ -95,7 +97,7 @@ static int device_count;
 
 static struct region {
 	u8 *start;
-	u64 size;
+	u64 size, chunk_size;
 	/* For each snapshot, room for a copy of the region. Only copied chunks are valid. */
 	u8 *copies[SNAPSHOTS];
 	struct chunk *chunks;
@@ -110,11 +112,11 @@ static struct chunk {
 	struct region *region;
 	u64 offset;
 	int idle_resets;
-	bool writable;
+	bool writable, has_initial;
 } **copied;
 static u32 copied_count;
 
-static bool has_point;
+static bool has_point, announcing;
 static u64 clock_size;
 static u64 random_state;
 
@@ -166,22 +168,27 @@ static int redirect_in(struct dl_phdr_info *program, size_t size, void *data)
 	return found;
 }
 
-static bool redirect(void *from, void *to)
+bool redirect(void *from, void *to)
 {
 	return dl_iterate_phdr(redirect_in, &(struct redirection){ from, to }) > 0;
 }
 
-const char *snapshot_prepare(void)
+u64 size_of_symbol(const void *address)
 {
 	const ElfW(Sym) *symbol = NULL;
 	Dl_info unused;
 
+	dladdr1(address, &unused, (void **)&symbol, RTLD_DL_SYMENT);
+	return symbol ? symbol->st_size : 0;
+}
+
+const char *snapshot_prepare(void)
+{
 #define REQUIRE(type, name, suffix) \
 	if (!&name)                 \
 		return "the symbol " #name;
 	INTERNALS(REQUIRE)
-	dladdr1(timers_state, &unused, (void **)&symbol, RTLD_DL_SYMENT);
-	clock_size = symbol ? symbol->st_size : 0;
+	clock_size = size_of_symbol(timers_state);
 	if (!clock_size || clock_size > MAX_CLOCK_SIZE)
 		return "a timers_state of the usual size";
 	if (!redirect(g_rand_int, next_random) || !redirect(gettimeofday, frozen_time))
@@ -234,7 +241,7 @@ void snapshot_fill_tags(int tag)
 static void copy_chunk(const struct chunk *chunk, int snapshot)
 {
 	memcpy(chunk->region->copies[snapshot] + chunk->offset,
-	       chunk->region->start + chunk->offset, CHUNK_SIZE);
+	       chunk->region->start + chunk->offset, chunk->region->chunk_size);
 }
 
 static bool set_writable(struct chunk *chunk, bool writable)
@@ -247,26 +254,54 @@ static bool set_writable(struct chunk *chunk, bool writable)
 	return true;
 }
 
+static bool is_announced(const struct region *region)
+{
+	return announcing && region != &regions[PLUGIN_REGION];
+}
+
+static struct chunk *copied_chunk(struct region *region, u64 index)
+{
+	struct chunk *chunk = &region->chunks[index];
+
+	if (chunk->region)
+		return chunk;
+	chunk->region = region;
+	chunk->offset = index * region->chunk_size;
+	if (!chunk->has_initial)
+		copy_chunk(chunk, SNAPSHOT_INITIAL);
+	chunk->has_initial = true;
+	if (has_point)
+		copy_chunk(chunk, SNAPSHOT_POINT);
+	copied[copied_count++] = chunk;
+	return chunk;
+}
+
 static void on_first_write(int number, siginfo_t *info, void *unused)
 {
 	for (struct region *region = regions; region < regions + REGIONS; region++) {
-		u64 offset = ((u8 *)info->si_addr - region->start) & -CHUNK_SIZE;
-		struct chunk *chunk;
+		u64 offset = (u8 *)info->si_addr - region->start;
 
-		if (offset >= region->size)
-			continue;
-		chunk = &region->chunks[offset / CHUNK_SIZE];
-		if (!chunk->region) {
-			*chunk = (struct chunk){ region, offset };
-			copy_chunk(chunk, SNAPSHOT_INITIAL);
-			if (has_point)
-				copy_chunk(chunk, SNAPSHOT_POINT);
-			copied[copied_count++] = chunk;
-		}
-		if (set_writable(chunk, true))
+		if (offset < region->size &&
+		    set_writable(copied_chunk(region, offset / CHUNK_SIZE), true))
 			return;
 	}
 	signal(number, SIG_DFL);
+}
+
+void snapshot_expect_announcements(void)
+{
+	announcing = true;
+}
+
+void snapshot_announce(u64 address)
+{
+	u64 page = (address - RAM_BASE) / ANNOUNCED_SIZE,
+	    per_node = regions[0].size / ANNOUNCED_SIZE;
+
+	if (!announcing || !copied || page >= NODES * per_node)
+		return;
+	copied_chunk(&regions[page / per_node], page % per_node)->writable = true;
+	copied_chunk(&regions[TAG_REGION], page)->writable = true;
 }
 
 static void *allocate(u64 size)
@@ -289,12 +324,16 @@ static void protect_memory(void)
 
 		for (int snapshot = 0; snapshot < SNAPSHOTS; snapshot++)
 			region->copies[snapshot] = allocate(region->size);
-		region->chunks = allocate(region->size / CHUNK_SIZE * sizeof(struct chunk));
-		if (region->size % CHUNK_SIZE || mprotect(region->start, region->size, PROT_READ))
+		region->chunk_size = !is_announced(region) ? CHUNK_SIZE
+		                     : i == TAG_REGION     ? ANNOUNCED_SIZE / BYTES_PER_TAG_BYTE
+		                                           : ANNOUNCED_SIZE;
+		region->chunks = allocate(region->size / region->chunk_size * sizeof(struct chunk));
+		if (region->size % CHUNK_SIZE ||
+		    (!is_announced(region) && mprotect(region->start, region->size, PROT_READ)))
 			fail("cannot write-protect the guest's memory");
-		total += region->size;
+		total += region->size / region->chunk_size;
 	}
-	copied = allocate(total / CHUNK_SIZE * sizeof(*copied));
+	copied = allocate(total * sizeof(*copied));
 }
 
 static void add_device(const char *type)
@@ -323,10 +362,6 @@ static void restore_piece(const struct region *region, u64 offset, u64 *old)
 	u64 *current = (u64 *)(region->start + offset);
 	int first = 0, end = PIECE_SIZE / sizeof(u64);
 
-	if (region >= &regions[TAG_REGION]) {
-		memcpy(current, old, PIECE_SIZE);
-		return;
-	}
 	while (current[first] == old[first])
 		first++;
 	while (current[end - 1] == old[end - 1])
@@ -341,13 +376,19 @@ static void restore_piece(const struct region *region, u64 offset, u64 *old)
 static bool restore_chunk(const struct chunk *chunk, int snapshot)
 {
 	const struct region *region = chunk->region;
+	u64 step = region->chunk_size < PIECE_SIZE ? region->chunk_size : PIECE_SIZE;
 	bool changed = false;
 
-	for (u64 at = chunk->offset; at < chunk->offset + CHUNK_SIZE; at += PIECE_SIZE) {
-		if (memcmp(region->start + at, region->copies[snapshot] + at, PIECE_SIZE)) {
-			restore_piece(region, at, (u64 *)(region->copies[snapshot] + at));
-			changed = true;
-		}
+	for (u64 at = chunk->offset; at < chunk->offset + region->chunk_size; at += step) {
+		u8 *old = region->copies[snapshot] + at;
+
+		if (!memcmp(region->start + at, old, step))
+			continue;
+		if (region < &regions[NODES])
+			restore_piece(region, at, (u64 *)old);
+		else
+			memcpy(region->start + at, old, step);
+		changed = true;
 	}
 	return changed;
 }
@@ -357,15 +398,17 @@ static void restore_memory(int snapshot)
 	has_point = snapshot == SNAPSHOT_POINT;
 	for (u32 i = copied_count; i--;) {
 		struct chunk *chunk = copied[i];
+		bool changed;
 
 		if (has_point && !chunk->writable)
 			continue;
 		/* If the chunk is write-protected, restoring it faults and makes it writable. */
-		if (restore_chunk(chunk, snapshot)) {
+		changed = restore_chunk(chunk, snapshot);
+		if (is_announced(chunk->region))
+			chunk->writable = false;
+		else if (changed)
 			chunk->idle_resets = 0;
-			continue;
-		}
-		if (chunk->writable && ++chunk->idle_resets > MAX_IDLE_RESETS)
+		else if (chunk->writable && ++chunk->idle_resets > MAX_IDLE_RESETS)
 			set_writable(chunk, false);
 		if (!has_point && !chunk->writable) {
 			chunk->region = NULL;
@@ -427,6 +470,7 @@ static void save(void *cpu, u64 snapshot)
 	for (u32 i = 0; i < copied_count; i++) {
 		if (copied[i]->writable)
 			copy_chunk(copied[i], snapshot);
+		copied[i]->writable &= !is_announced(copied[i]->region);
 	}
 	save_devices(&snapshots[snapshot]);
 	/* The first run must start like every later one. */

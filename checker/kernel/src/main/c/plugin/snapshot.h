@@ -7,6 +7,16 @@
 /* Reports an error on the console, and ends QEMU. */
 void fail(const char *why) __attribute__((noreturn));
 
+/* A QEMU that can load modules exports its internals. They are weak, so that any other loads the
+ * plugin. */
+#define DECLARE_INTERNAL(type, name, suffix) extern __attribute__((weak)) type name suffix;
+
+/* In bytes, or 0 if it is not known. */
+u64 size_of_symbol(const void *address);
+
+/* Replaces a function in QEMU's tables of addresses. Returns whether it is in one. */
+_Bool redirect(void *from, void *to);
+
 /* Zeroed memory that goes back in time with the guest. Call it once, before the first save. */
 void *snapshot_allocate(u64 size);
 
@@ -16,6 +26,13 @@ const char *snapshot_prepare(void);
 
 /* The RAM of a NUMA node. Writes through this mapping are undone by a restore. */
 u8 *snapshot_ram(int node);
+
+/* A promise, before the first save: after each save and each restore, a page of RAM is announced
+ * before it or its tags are written. Both empty QEMU's TLBs. */
+void snapshot_expect_announcements(void);
+
+/* By its physical address. Does nothing without that promise. */
+void snapshot_announce(u64 address);
 
 /* Gives every granule of RAM this tag. */
 void snapshot_fill_tags(int tag);

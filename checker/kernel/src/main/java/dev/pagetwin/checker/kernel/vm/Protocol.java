@@ -146,7 +146,9 @@ public final class Protocol {
         STALL,
         RESET,
         /** What this QEMU lacks for snapshots. */
-        LACKING
+        LACKING,
+        /** The plugin has installed those of {@code fastpath.c}. */
+        FAST_PATHS
     }
 
     /** The types of {@code struct event}. That of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */

@@ -15,6 +15,11 @@ public record QemuVersion(int major, int minor) {
         return !atLeast(10, 2);
     }
 
+    /** Whether the plugin's {@code fastpath.c} knows the structures of this release. */
+    boolean hasFastPaths() {
+        return major == 10 && minor == 0;
+    }
+
     /**
      * The argument of {@code -cpu}. From 10.2 on, {@code max} has permission indirection, which cannot be turned off.
      * With it, a store after a load leaves the PTE clean, and a correct kernel loses the data.

@@ -75,6 +75,7 @@ public final class Trace {
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
     private final MmuTrace mmu = new MmuTrace();
+    private @Nullable Trace earlier;
     private @Nullable BitSet coverage;
     private long[] stack = {};
     private long waitStatus;
@@ -83,6 +84,7 @@ public final class Trace {
     private int earlierReached;
     private int firstCall;
     private int busyStates;
+    private boolean fastPaths;
     private End end = End.DONE;
     private String console = "";
 
@@ -90,6 +92,7 @@ public final class Trace {
 
     /** A trace that goes on where another has ended, at the end of a step. */
     Trace(Trace earlier) {
+        this.earlier = earlier;
         completions.putAll(earlier.completions);
         pageTables.putAll(earlier.pageTables);
         points.putAll(earlier.points);
@@ -108,6 +111,11 @@ public final class Trace {
     /** The number that coverage gives to the kernel instruction at an address. */
     public static int instruction(long address) {
         return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
+    }
+
+    /** The trace up to the last pause, or null. */
+    public @Nullable Trace earlier() {
+        return earlier;
     }
 
     /** The first since the last pause. */
@@ -148,6 +156,11 @@ public final class Trace {
     /** Of a boot: the negative errno of each setting that could not be written, by its index. */
     public SortedMap<Integer, Long> refusedSettings() {
         return refusedSettings;
+    }
+
+    /** Of a boot: whether the plugin's fast paths are in use. */
+    boolean fastPaths() {
+        return fastPaths;
     }
 
     /** What the kernel has done to user page tables and to the TLBs since the last pause. */
@@ -210,16 +223,25 @@ public final class Trace {
 
     /** The outcomes of marked branches since the last pause. */
     public List<Branch> branches() {
-        return sincePause().stream()
-                .flatMapToLong(some -> LongStream.of(some.blocks()))
-                .filter(block -> start(block) == end(block))
-                .mapToObj(block -> new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN))
-                .toList();
+        List<Branch> branches = new ArrayList<>();
+        for (Reached some : sincePause()) {
+            for (long block : some.blocks()) {
+                if (length(block) == 0) {
+                    branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
+                }
+            }
+        }
+        return branches;
     }
 
     /** The first instruction of each block that ran in the first call after a pause. */
     public int[] blocks(int call) {
-        return blocksOf(call).mapToInt(Trace::start).toArray();
+        long[] blocks = blocksOf(call, call);
+        int[] starts = new int[blocks.length];
+        for (int i = 0; i < blocks.length; i++) {
+            starts[i] = start(blocks[i]);
+        }
+        return starts;
     }
 
     /**
@@ -227,19 +249,49 @@ public final class Trace {
      * of their branches. It is 0 only if none ran.
      */
     public int path(int call, BitSet marks) {
-        int[] steps = blocksOf(call)
-                .filter(block -> start(block) == end(block)
-                        || marks.get(start(block), end(block)).length() > 0)
-                .mapToInt(Long::hashCode)
-                .sorted()
-                .toArray();
+        return path(blocksOf(call, call), marks);
+    }
+
+    /**
+     * The same for the calls of a race. It goes by instructions and branches, since an interrupt ends a block wherever it hits.
+     */
+    public int path(int first, int last, BitSet marks) {
+        BitSet ran = new BitSet();
+        int lowest = marks.nextSetBit(0);
+        int outcomes = 0;
+        for (long block : blocksOf(first, last)) {
+            if (length(block) == 0) {
+                outcomes += Long.hashCode(block * block);
+            } else if (marks.get(start(block))) {
+                ran.set(start(block) - lowest, end(block) - lowest);
+            }
+        }
+        return ran.hashCode() + outcomes;
+    }
+
+    private static int path(long[] blocks, BitSet marks) {
+        int lowest = marks.nextSetBit(0);
+        int limit = marks.length();
+        IntStream.Builder marked = IntStream.builder();
+        for (long block : blocks) {
+            int start = start(block);
+            int end = start + length(block);
+            if (start == end
+                    || lowest < end && start < limit && !marks.get(start, end).isEmpty()) {
+                marked.add(Long.hashCode(block));
+            }
+        }
+        int[] steps = marked.build().sorted().toArray();
         return steps.length == 0 ? 0 : Arrays.hashCode(steps) | 1;
     }
 
-    private LongStream blocksOf(int call) {
+    private long[] blocksOf(int first, int last) {
         return sincePause().stream()
-                .filter(some -> some.call() == call)
-                .flatMapToLong(some -> LongStream.of(some.blocks()));
+                .filter(some -> first <= some.call() && some.call() <= last)
+                .map(Reached::blocks)
+                .reduce((some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more))
+                        .toArray())
+                .orElse(new long[0]);
     }
 
     /** The files that {@code observe} has read. */
@@ -316,6 +368,7 @@ public final class Trace {
                     busyStates++;
                 }
             }
+            case FAST_PATHS -> fastPaths = true;
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;
             case DIED -> {
@@ -335,7 +388,11 @@ public final class Trace {
     }
 
     private static int end(long block) {
-        return start(block) + (char) (block >>> Integer.SIZE);
+        return start(block) + length(block);
+    }
+
+    private static int length(long block) {
+        return (char) (block >>> Integer.SIZE);
     }
 
     private static long[] longs(ByteBuffer payload) {

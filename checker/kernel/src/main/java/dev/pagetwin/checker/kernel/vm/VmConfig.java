@@ -53,6 +53,9 @@ public record VmConfig(
     /** The kernel does not get this parameter, so that it boots exactly as without it. */
     private static final String FOOTPRINTS = " pagetwin.footprints";
 
+    /** Leaves QEMU's translator as it is. The kernel does not get this parameter either. */
+    static final String NO_FAST_PATHS = "pagetwin.nofastpaths";
+
     /** The end of RAM is hidden from the kernel, and stands in for the memory of a device. */
     private static final int DEVICE_MEGABYTES = 4;
 
@@ -144,7 +147,7 @@ public record VmConfig(
     /** With icount, a fixed seed and no randomness in the device tree, a run is a function of its input. */
     public List<String> command() {
         List<String> command = new ArrayList<>(List.of(host.qemu().toString()));
-        String options = "-machine virt,gic-version=3,mte=on,virtualization=on,dtb-randomness=off -cpu "
+        String options = "-machine virt,gic-version=3,its=off,mte=on,virtualization=on,dtb-randomness=off -cpu "
                 + host.qemuVersion().cpu()
                 + " -accel tcg,thread=single -icount shift=0,sleep=off -seed 1 -rtc base=2026-01-01,clock=vm"
                 + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
@@ -155,10 +158,12 @@ public record VmConfig(
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));
         }
         boolean recording = parameters.endsWith(FOOTPRINTS);
+        boolean fast = host.qemuVersion().hasFastPaths() && !parameters.contains(NO_FAST_PATHS);
         command.addAll(List.of(
                 "-plugin",
                 "file=" + host.plugin().toString().replace(",", ",,")
                         + (monitored() || recording ? ",layout=" + layout.argument() : "")
+                        + (fast ? ",fastpaths=on" : "")
                         + (recording ? ",footprints=on" : "")));
         command.addAll(List.of("-kernel", image.toString(), "-initrd", initramfs.toString()));
         int visible = Protocol.NODES * megabytes - DEVICE_MEGABYTES;
@@ -169,7 +174,7 @@ public record VmConfig(
         command.addAll(List.of(
                 "-append",
                 COMMAND_LINE + unlessGiven(CGROUP_MEMORY, "nokmem") + slabs + memory + " "
-                        + parameters.replace(FOOTPRINTS, "")));
+                        + parameters.replace(FOOTPRINTS, "").replaceAll(" ?" + NO_FAST_PATHS, "")));
         return command;
     }
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The plugin's snapshots, on stock 6.12. */
 @EnabledIfSystemProperty(
@@ -90,6 +91,34 @@ class SnapshotTest {
             watched.reset();
             assertThat(watched.run(program, false).mmu().events())
                     .isEqualTo(with.mmu().events());
+        }
+    }
+
+    /** The static keys of MGLRU rewrite the kernel's code, and each reset undoes that. Swap runs the code of modules. */
+    @ParameterizedTest
+    @CsvSource({"1", "2"})
+    void fastPathsChangeNothingThatTheGuestDoes(int cpus) {
+        VmConfig config = stock().forSetup(RACE.setup().with(Arg.CPUS, cpus));
+        assumeTrue(config.host().qemuVersion().hasFastPaths(), "this QEMU has no fast paths");
+        Program guest =
+                Program.parse(PREFIX + "guest.stg len=4 tag=5; madvise.pageout len=16; guest.ldg len=4; kswapd");
+        try (Vm fast = QemuVm.boot(config);
+                Vm slow = QemuVm.boot(config.withParameters(VmConfig.NO_FAST_PATHS))) {
+            assertThat(List.of(fast, slow))
+                    .extracting(vm -> vm.bootTrace().fastPaths())
+                    .containsExactly(true, false);
+            for (Program one : List.of(RACE, OTHER, guest, RACE)) {
+                Program program = new Program(one.setup().with(Arg.CPUS, cpus), one.calls());
+                Trace ours = fast.run(program, true);
+                Trace theirs = slow.run(program, true);
+                assertThat(contents(ours)).isEqualTo(contents(theirs));
+                assertThat(ours.mmu().events())
+                        .isNotEmpty()
+                        .isEqualTo(theirs.mmu().events());
+                assertThat(contents(fast.settle())).isEqualTo(contents(slow.settle()));
+                fast.reset();
+                slow.reset();
+            }
         }
     }
 
@@ -159,10 +188,11 @@ class SnapshotTest {
         }
     }
 
-    /** The plugin write-protects what several restores in a row found unchanged. */
-    @Test
-    void memoryThatWasIdleSinceASavedPointIsRestored() {
-        try (Vm vm = QemuVm.boot(stock())) {
+    /** Without its fast paths, the plugin write-protects what several restores in a row found unchanged. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", VmConfig.NO_FAST_PATHS})
+    void memoryThatWasIdleSinceASavedPointIsRestored(String parameters) {
+        try (Vm vm = QemuVm.boot(stock().withParameters(parameters))) {
             List<Object> expected = contents(vm.run(RACE, true));
             vm.reset();
             for (int point : List.of(3, 4)) {

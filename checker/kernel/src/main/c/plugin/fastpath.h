@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Makes QEMU 10.0 run a kernel faster, with the same instructions, blocks and interrupts. */
+
+#pragma GCC visibility push(hidden)
+
+/* Call it while the first block, at this address, is translated. Returns 0, and changes nothing,
+ * if this build of QEMU lacks a symbol or has another layout. */
+int fastpath_install(u64 address);
+
+/* Reads a register of guest.h without QEMU's debugger interface. Returns 0 if it cannot. */
+int fastpath_read_register(int which, u64 *value);
+
+#pragma GCC visibility pop
