@@ -62,10 +62,18 @@ public record Outcome(
         return failures.isEmpty() && abandoned == null && trace.end() == Trace.End.PAUSED;
     }
 
-    /** Judges observations, page tables and states. What a process has seen says more than a broken invariant. */
-    static Outcome judge(Program program, Trace trace, int pageSize) {
+    /** Where the judgement of a paused program stands, after so many steps and calls have passed. */
+    record Prefix(
+            int steps, int calls, Oracle oracle, @Nullable PageTables tables) {}
+
+    /**
+     * Judges observations, page tables and states. What a process has seen says more than a broken invariant.
+     *
+     * @param prefixes it goes on from that of {@link Trace#earlier}, and adds that of this trace
+     */
+    static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes) {
         Map<String, Long> reached = new HashMap<>();
-        Outcome seen = judgeCalls(program, trace, pageSize, name -> reached.merge(name, 1L, Long::sum));
+        Outcome seen = judgeCalls(program, trace, pageSize, prefixes, name -> reached.merge(name, 1L, Long::sum));
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(reached);
         Failure broken = monitoring.invariants().failure();
         return broken == null || seen.failure() != null
@@ -74,15 +82,22 @@ public record Outcome(
                         program, trace, Math.min(seen.judged, broken.call() - 1), List.of(broken), null, monitoring);
     }
 
-    private static Outcome judgeCalls(Program program, Trace trace, int pageSize, Consumer<String> counter) {
+    private static Outcome judgeCalls(
+            Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, Consumer<String> counter) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
             return of(program, trace, 0, null, "the kernel refused the setup");
         }
-        Oracle oracle = Oracle.initial(program.setup());
-        PageTables tables = null;
-        int judged = 0;
-        for (Step step : program.steps()) {
+        Trace earlier = trace.earlier();
+        Prefix prefix = earlier == null ? null : prefixes.get(earlier);
+        if (prefix == null || !prefix.oracle.memory().setup().equals(program.setup())) {
+            prefix = new Prefix(0, 0, Oracle.initial(program.setup()), null);
+        }
+        Oracle oracle = prefix.oracle;
+        PageTables tables = prefix.tables;
+        int judged = prefix.calls;
+        List<Step> steps = program.steps();
+        for (Step step : steps.subList(prefix.steps, steps.size())) {
             int first = judged + 1;
             Consumer<String> reached = first < trace.firstCall() ? name -> {} : counter;
             if (program.setup().has(Arg.UNCHECKED) && forkFailed(step, trace, first)) {
@@ -127,6 +142,9 @@ public record Outcome(
                 return of(program, trace, judged, failure, null);
             }
             judged += seen.size();
+        }
+        if (trace.end() == Trace.End.PAUSED) {
+            prefixes.put(trace, new Prefix(steps.size(), judged, oracle, tables));
         }
         return of(program, trace, judged, null, null);
     }

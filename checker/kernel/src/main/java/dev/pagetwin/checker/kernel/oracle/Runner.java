@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -66,6 +67,9 @@ public final class Runner implements AutoCloseable {
 
     /** The gauges after a setup alone. */
     private final Map<Call, Usage> references = new HashMap<>();
+
+    /** Hundreds of calls follow one path, which is judged once. */
+    private final Map<Trace, Outcome.Prefix> prefixes = new WeakHashMap<>();
 
     /** The programs whose result is the saved point of the last VM. */
     private List<Program> saved = List.of();
@@ -208,7 +212,7 @@ public final class Runner implements AutoCloseable {
     }
 
     private Outcome judged(Program program, Trace trace) {
-        Outcome outcome = Outcome.judge(program, trace, vm().pageSize());
+        Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), prefixes);
         Failure earlier = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
         boolean inCall =
@@ -456,7 +460,7 @@ public final class Runner implements AutoCloseable {
         Symbols known = symbols;
         if (known == null) {
             reset(setup);
-            known = new Symbols(vm().read("/proc/kallsyms").text());
+            known = new Symbols(image.symbols(vm()));
             symbols = known;
         }
         return known;

@@ -15,6 +15,11 @@ public interface Vm extends AutoCloseable {
         /** Boots with those settings of a program's setup that are decided at boot. See {@link Vm#bootTrace()}. */
         Vm boot(Call setup);
 
+        /** The text of {@code /proc/kallsyms}. It may be read in this VM, which is in its initial state. */
+        default String symbols(Vm vm) {
+            return vm.read("/proc/kallsyms").text();
+        }
+
         /** Takes back a VM that was booted for this setup. */
         default void release(Call setup, Vm vm) {
             vm.close();

@@ -13,6 +13,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Vm.Image image;
     private final Map<Call, Deque<Vm>> idle = new HashMap<>();
 
+    private @Nullable String symbols;
+
     public VmPool(Vm.Image image) {
         this.image = image;
     }
@@ -43,6 +45,14 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     private synchronized void keep(Call setup, Vm vm) {
         idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).push(vm);
+    }
+
+    /** Reading them costs as much as a boot. */
+    @Override
+    public synchronized String symbols(Vm vm) {
+        String known = symbols == null ? image.symbols(vm) : symbols;
+        symbols = known;
+        return known;
     }
 
     @Override

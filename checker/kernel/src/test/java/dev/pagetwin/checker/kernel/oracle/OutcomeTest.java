@@ -3,16 +3,42 @@ package dev.pagetwin.checker.kernel.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.vm.Signals;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Traces;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class OutcomeTest {
+    @Test
+    void aPausedProgramIsJudgedFromItsPauseOnUnlessItsSetupHasChanged() {
+        Map<Trace, Outcome.Prefix> prefixes = new HashMap<>();
+        Trace path = Traces.paused(Traces.paused(Traces.paused(Traces.printed(""), 0), 0), 0);
+        assertThat(Outcome.judge(Program.parse("setup; mmap; mlock"), path, 4096, prefixes)
+                        .paused())
+                .isTrue();
+        Program program = Program.parse("setup; mmap; mlock; vmlck");
+        assertThat(Outcome.judge(program, Traces.paused(path, 1), 4096, prefixes)
+                        .judged())
+                .isEqualTo(3);
+        assertThat(Outcome.judge(program, Traces.paused(path, 0), 4096, prefixes)
+                        .failure()
+                        .call())
+                .isEqualTo(3);
+        Program unchecked = Program.parse("setup unchecked=yes; mmap; mlock; vmlck");
+        assertThat(Outcome.judge(unchecked, Traces.paused(path, 0), 4096, prefixes)
+                        .failure())
+                .isNull();
+    }
+
     @ParameterizedTest
     @CsvSource({"-22,EINVAL", "-40,ELOOP", "-133,EHWPOISON", "-999,-999", "7,7"})
     void anErrorHasItsName(long result, String name) {
-        Outcome outcome = Outcome.judge(Program.parse("setup; mmap"), Traces.diedAfter(1, result), 4096);
+        Outcome outcome =
+                Outcome.judge(Program.parse("setup; mmap"), Traces.diedAfter(1, result), 4096, new HashMap<>());
         assertThat(outcome.failure().message()).isEqualTo("returned " + name + ", expected 0");
     }
 
@@ -31,7 +57,7 @@ class OutcomeTest {
             setup unchecked=yes; mmap race=1; fork child=B | 2 | 0 | process died
             """)
     void onlyAShortageOfOurOwnMakingIsNoFailure(String program, int call, long result, String expected) {
-        Outcome outcome = Outcome.judge(Program.parse(program), Traces.diedAfter(call, result), 4096);
+        Outcome outcome = Outcome.judge(Program.parse(program), Traces.diedAfter(call, result), 4096, new HashMap<>());
         assertThat(
                         outcome.failure() == null
                                 ? outcome.abandoned()

@@ -39,6 +39,17 @@ public final class Traces {
         return trace;
     }
 
+    /** One more call returns this, and the program pauses. */
+    public static Trace paused(Trace earlier, long result) {
+        Trace trace = new Trace(earlier);
+        trace.add(
+                Protocol.Message.RESULT,
+                trace.firstCall(),
+                Protocol.buffer(new byte[32]).putLong(0, result));
+        trace.finish(Trace.End.PAUSED, "");
+        return trace;
+    }
+
     public static Trace stalled(String text, long... stack) {
         ByteBuffer addresses = ByteBuffer.allocate(stack.length * Long.BYTES);
         addresses.asLongBuffer().put(stack);

@@ -28,11 +28,13 @@ final class SummaryRows {
     List<String> lines(int limit) {
         Map<String, Integer> heights = new LinkedHashMap<>();
         rows.keySet().forEach(label -> heights.put(label, 1));
+        Map<String, Integer> wanted = new LinkedHashMap<>();
+        rows.keySet().forEach(label -> wanted.put(label, full(label).size()));
         int spare = limit - rows.size();
         for (int before = -1; before != spare; ) {
             before = spare;
             for (var row : heights.entrySet()) {
-                if (spare > 0 && row.getValue() < full(row.getKey()).size()) {
+                if (spare > 0 && row.getValue() < wanted.getOrDefault(row.getKey(), 0)) {
                     row.setValue(row.getValue() + 1);
                     spare--;
                 }
