@@ -78,6 +78,9 @@ public final class Behaviour {
                 seen.add(call, done.seen(), index == first ? "" : "after a trip to swap");
             }
         }
+        if (!PageState.reportsSharing(program)) {
+            seen.values.keySet().removeIf(one -> one.name().endsWith("_Hugetlb in smaps"));
+        }
         Call made = program.calls().get(first - 1);
         if (CallTable.row(made.type()).has(CallRow.Flag.NOT_COMPARED)) {
             seen.values

@@ -36,6 +36,11 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final Bits PAGEMAP =
             new Bits("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
 
+    private static final long EXCLUSIVE = 1L << 56;
+
+    /** With any page size, a smaller hugetlb page is a contpte block. */
+    private static final int MIN_PMD_ORDER = 9;
+
     private static final String LASTING_FLAGS =
             "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
                     + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
@@ -84,13 +89,22 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
                     call.mm(),
                     page,
                     pte(descriptors[page << program.setup().get(Arg.HUGETLB)]),
-                    words[at] & PAGEMAP.mask,
+                    words[at] & PAGEMAP.mask & (reportsSharing(program) ? -1 : ~EXCLUSIVE),
                     words[at + 1] & FLAGS.mask,
                     words[at + 2],
                     words[at + 3],
                     words[at + 4]));
         }
         return states;
+    }
+
+    /**
+     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count that
+     * only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source: {@code
+     * hugetlb_pmd_shared}.
+     */
+    static boolean reportsSharing(Program program) {
+        return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
     }
 
     /** In a valid descriptor, bit 1 is clear for a block. */

@@ -43,6 +43,10 @@ class BehaviourTest {
     private static final long PAGEMAP = 1L << 63 | 0x41234;
 
     private static Behaviour behaviour(String files, long pte, long pagemap, long swappedBefore) {
+        return behaviour(OBSERVE, files, pte, pagemap, swappedBefore);
+    }
+
+    private static Behaviour behaviour(Program program, String files, long pte, long pagemap, long swappedBefore) {
         Trace trace = new Trace();
         trace.add(Protocol.Message.TEXT, 1, ByteBuffer.wrap(files.getBytes(StandardCharsets.US_ASCII)));
         trace.add(Protocol.Message.RESULT, 1, words(0, 0, 0, 0));
@@ -54,7 +58,16 @@ class BehaviourTest {
                 words(LongStream.range(0, Protocol.SAMPLES)
                         .flatMap(any -> LongStream.of(page))
                         .toArray()));
-        return Behaviour.of(OBSERVE, trace, 1, Map.of("pswpout in vmstat", swappedBefore));
+        return Behaviour.of(program, trace, 1, Map.of("pswpout in vmstat", swappedBefore));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3", "4, 0", "9, 3"})
+    void whetherAHugetlbPageIsSharedCountsOnlyInAPmdTable(int order, int differences) {
+        Program program = Program.parse("setup hugetlb=" + order + "; observe");
+        Behaviour shared = behaviour(program, FILES.replace("Rss", "Shared_Hugetlb"), PTE, PAGEMAP, 10);
+        Behaviour own = behaviour(program, FILES.replace("Rss", "Private_Hugetlb"), PTE, PAGEMAP | 1L << 56, 10);
+        assertThat(shared.differencesFrom(own)).hasSize(differences);
     }
 
     private static ByteBuffer words(long... words) {
