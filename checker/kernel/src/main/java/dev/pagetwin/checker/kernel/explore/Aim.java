@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** What a search has learnt about the calls that run the patch. Calls that differ only in process and pages are one. */
@@ -22,11 +23,15 @@ final class Aim {
     /** A slow call costs about as much as so many others. */
     private static final int SLOWDOWN = 16;
 
+    /** The share of a root without a hit. Those for hits add up to 1. */
+    private static final double UNPROVEN = 0.015;
+
     /** For each call, the ways through the patch that it has taken. */
     private final Map<Call, Set<Integer>> ways = new HashMap<>();
 
     private final Map<Integer, Integer> callsByWay = new HashMap<>();
     private final Map<String, Set<Call>> byRoot = new HashMap<>();
+    private final Map<Integer, Set<String>> rootsByWay = new TreeMap<>();
     private final Map<Call, Integer> planned = new HashMap<>();
 
     /** By {@link #pages}. */
@@ -75,6 +80,9 @@ final class Aim {
         if (ways.computeIfAbsent(kind, any -> new HashSet<>()).add(transition.path())) {
             callsByWay.merge(transition.path(), 1, Integer::sum);
         }
+        rootsByWay
+                .computeIfAbsent(transition.path(), any -> new HashSet<>())
+                .add(transition.from().root().name());
         byRoot.computeIfAbsent(transition.from().root().name(), any -> new HashSet<>())
                 .add(kind);
     }
@@ -122,6 +130,15 @@ final class Aim {
                         .mapToDouble(way -> 1.0 / callsByWay.getOrDefault(way, 1))
                         .sum();
         return slow(kind) ? share / SLOWDOWN : share;
+    }
+
+    /** The share of a stage that a root is due. Each way through the patch has an equal one, for the roots that take it. */
+    double share(Root root) {
+        double ways = rootsByWay.values().stream()
+                .filter(roots -> roots.contains(root.name()))
+                .mapToDouble(roots -> 1.0 / roots.size())
+                .sum();
+        return (root.special() ? UNPROVEN / 2 : UNPROVEN) + ways / Math.max(1, rootsByWay.size());
     }
 
     static boolean slow(Call call) {

@@ -9,16 +9,15 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -41,11 +40,18 @@ public final class AimedSearch {
     private static final int OTHER_CALLS_WITHOUT_HIT = 40;
     private static final int SECOND_LEVEL = 35;
     private static final int THIRD_LEVEL = 35;
+    private static final int RARE_WAYS = 15;
     private static final int DEEPER = 20;
     private static final int COMPARISON = 60;
 
     /** In percent of the budget, and on top of it: with less, the other stages miss behaviour changes. */
-    private static final int RACES = 35;
+    private static final int RACES = 45;
+
+    /** The same for the injected failures that the last stage has no budget for. */
+    private static final int SCREENING = 5;
+
+    /** Changed lines that no call has run are often an error path. */
+    private static final int SCREENING_FOR_UNREACHED = 30;
 
     /** In percent of a stage: the most that it spends on pages that have not led into the patch. */
     private static final int UNLIKELY = 15;
@@ -56,6 +62,7 @@ public final class AimedSearch {
     /** Constant, since the calls of a round are chosen by the results of all earlier rounds. */
     private static final int JOBS_PER_ROUND = 48;
 
+    private static final int STATES_AT_A_TIME = 8;
     private static final int COMPARISONS_PER_ROUND = 128;
     private static final int WAYS_INTO_PATCH = 30;
 
@@ -122,7 +129,8 @@ public final class AimedSearch {
         if (kernels.compared()) {
             compare();
         }
-        return graph.finish(levels, left);
+        boolean unreached = !graph.ended() && !unreachedFunctions().isEmpty();
+        return graph.finish(levels, left, plan.budget() * (unreached ? SCREENING_FOR_UNREACHED : SCREENING) / 100);
     }
 
     private List<Level> levels(Engine ofBase, Others others, Races races) {
@@ -148,6 +156,7 @@ public final class AimedSearch {
         List<State> last =
                 map.at(2).stream().filter(state -> aim.hits(state.root())).toList();
         levels.add(stage(3, last, THIRD_LEVEL, state -> calls(state, call -> aim.hits(state.root(), call))));
+        followRareWays();
         deepen(map);
         race(races, 1);
         // Without the whole map, no level after the first can be called complete.
@@ -237,19 +246,7 @@ public final class AimedSearch {
         shuffled.removeIf(state -> graph.isPrivate(state.path()));
         Collections.shuffle(shuffled, random);
         monitor.stage(percent / 200.0);
-        return run(depth, new Sweep(takingTurns(shuffled), calls, CALLS_PER_VISIT, aim), left * percent / 100, true);
-    }
-
-    /** The same states, with their roots taking turns. A special root has every third. */
-    static List<State> takingTurns(List<State> states) {
-        Map<String, Integer> counts = new HashMap<>();
-        Map<Integer, List<State>> turns = new TreeMap<>();
-        for (State state : states) {
-            int turn = Novelty.count(counts, state.root().name());
-            turns.computeIfAbsent(state.root().special() ? 3 * turn : turn, any -> new ArrayList<>())
-                    .add(state);
-        }
-        return turns.values().stream().flatMap(List::stream).toList();
+        return run(depth, new Sweep(shuffled, calls, CALLS_PER_VISIT, aim), left * percent / 100, true);
     }
 
     /** Runs the jobs of a sweep until it has no more, or has used its budget. */
@@ -300,6 +297,29 @@ public final class AimedSearch {
     }
 
     /**
+     * A wrong case of the patch often does harm that no state shows, and a later call does. So the states after its rarest
+     * ways are expanded even if the map has their like, and each call there makes the trip to swap.
+     */
+    private void followRareWays() {
+        Map<Integer, List<State>> byWay = new LinkedHashMap<>();
+        afterPatch.forEach((one, state) ->
+                byWay.computeIfAbsent(one.path(), any -> new ArrayList<>()).add(state));
+        List<State> states = byWay.values().stream()
+                .sorted(Comparator.comparingInt(List::size))
+                .limit(Math.max(0, Math.min(STATES_AT_A_TIME, byWay.size() - 1)))
+                .map(some -> some.get(0))
+                .filter(state -> !graph.isPrivate(state.path()))
+                .toList();
+        monitor.stage(RARE_WAYS / 200.0);
+        expand(states, left * RARE_WAYS / 100);
+    }
+
+    private void expand(List<State> states, long budget) {
+        int depth = 1 + states.stream().mapToInt(State::depth).max().orElse(0);
+        run(depth, new Sweep(states, this::followUps, 2 * CALLS_PER_VISIT, new Aim()), budget, false);
+    }
+
+    /**
      * Goes on from the states that the patch has led to, and that the base's map lacks, with the calls that build states
      * and those that run the patch. It ends when each changed branch has gone both ways.
      */
@@ -311,14 +331,12 @@ public final class AimedSearch {
             List<State> states = Novelty.order(List.copyOf(afterPatch.keySet())).stream()
                     .flatMap(one -> Stream.ofNullable(afterPatch.get(one)))
                     .filter(state -> !map.has(state) && expanded.add(state.key()))
-                    .limit(JOBS_PER_ROUND / 6)
+                    .limit(STATES_AT_A_TIME)
                     .toList();
             if (states.isEmpty()) {
                 return;
             }
-            int depth = 1 + states.stream().mapToInt(State::depth).max().orElseThrow();
-            Sweep sweep = new Sweep(states, this::followUps, 2 * CALLS_PER_VISIT, aim);
-            run(depth, sweep, Math.min(left - end, 1 + plan.budget() / 50), false);
+            expand(states, Math.min(left - end, 1 + plan.budget() / 50));
         }
     }
 

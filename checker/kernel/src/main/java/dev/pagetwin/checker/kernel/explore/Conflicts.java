@@ -3,9 +3,11 @@ package dev.pagetwin.checker.kernel.explore;
 import dev.pagetwin.checker.kernel.vm.Footprint;
 import dev.pagetwin.checker.kernel.vm.Footprint.Touch;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,15 +22,25 @@ final class Conflicts {
     /** Of a loop, only the first turns are preempted. */
     private static final int POINTS_PER_SITE = 2;
 
+    /** In instructions. A recorded time is late by the rest of each block that a page fault has cut short. */
+    private static final int MARGIN = 100;
+
     private static final int NEVER = Integer.MAX_VALUE;
 
-    private final KernelCode.Instructions code;
     private final boolean complete;
     private final List<Touch> touches = new ArrayList<>();
-    private final Map<Long, Use> uses = new HashMap<>();
+
+    /** For each touch, what it does to a lock, or null. */
+    private final List<@Nullable KernelCode> locking = new ArrayList<>();
+
+    /** By ascending location, so that one pass finds those of two calls. */
+    private final Use[] uses;
 
     /** When the call first does something to one location, as indexes of its touches. */
     private static final class Use {
+        final long location;
+        final List<Integer> all = new ArrayList<>();
+
         /** Whether it starts by overwriting it, as with a new object. */
         final boolean blind;
 
@@ -38,9 +50,28 @@ final class Conflicts {
         int locksForItself = NEVER;
         int spins = NEVER;
 
-        Use(boolean blind, int touches) {
+        Use(long location, boolean blind, int touches) {
+            this.location = location;
             this.blind = blind;
             this.touches = touches;
+        }
+
+        void add(int index, boolean write, @Nullable KernelCode lock) {
+            all.add(index);
+            writes = Math.min(writes, write ? index : NEVER);
+            locksForItself = Math.min(locksForItself, lock == KernelCode.LOCK ? index : NEVER);
+            spins = Math.min(spins, lock == KernelCode.SPIN_LOCK ? index : NEVER);
+            locks = Math.min(locks, lock == KernelCode.LOCK || lock == KernelCode.SHARED_LOCK ? index : NEVER);
+        }
+
+        /** Where the call has to wait once another has done this to the lock. */
+        int waitsAfter(KernelCode lock) {
+            return switch (lock) {
+                case LOCK -> locks;
+                case SHARED_LOCK -> locksForItself;
+                case SPIN_LOCK -> spins;
+                default -> NEVER;
+            };
         }
     }
 
@@ -59,33 +90,30 @@ final class Conflicts {
      * from the allocators, which they do not when they race.
      */
     Conflicts(Footprint footprint, KernelCode.Instructions code) {
-        this.code = code;
         this.complete = footprint.complete();
+        Map<Long, Use> byLocation = new HashMap<>();
         Map<Long, Boolean> claimed = new HashMap<>();
         for (Touch touch : footprint.touches()) {
             boolean bookkeeping = code.is(KernelCode.BOOKKEEPING, touch.instruction())
                     || code.is(KernelCode.BOOKKEEPING, touch.caller());
             claimed.putIfAbsent(touch.location() / LINE, bookkeeping && touch.writes());
             if (!bookkeeping && !claimed.getOrDefault(touch.location() / LINE, false)) {
-                add(touch);
+                int index = touches.size();
+                KernelCode lock = code.locking(touch.instruction());
+                touches.add(touch);
+                locking.add(lock);
+                byLocation
+                        .computeIfAbsent(touch.location(), location -> new Use(location, touch.blind(), index))
+                        .add(index, touch.writes(), lock);
             }
         }
+        this.uses = byLocation.values().stream()
+                .sorted(Comparator.comparingLong(use -> use.location))
+                .toArray(Use[]::new);
     }
 
     boolean isEmpty() {
         return touches.isEmpty();
-    }
-
-    private void add(Touch touch) {
-        int index = touches.size();
-        touches.add(touch);
-        Use use = uses.computeIfAbsent(touch.location(), any -> new Use(touch.blind(), index));
-        use.writes = Math.min(use.writes, touch.writes() ? index : NEVER);
-        boolean exclusive = code.is(KernelCode.LOCK, touch.instruction());
-        use.locksForItself = Math.min(use.locksForItself, exclusive ? index : NEVER);
-        use.spins = Math.min(use.spins, code.is(KernelCode.SPIN_LOCK, touch.instruction()) ? index : NEVER);
-        use.locks =
-                Math.min(use.locks, exclusive || code.is(KernelCode.SHARED_LOCK, touch.instruction()) ? index : NEVER);
     }
 
     /**
@@ -95,7 +123,8 @@ final class Conflicts {
      * @param throughMmu whether the rival is a memory access. That reads the page tables, and does not need the kernel.
      */
     List<Point> points(Conflicts rival, boolean throughMmu) {
-        List<Touch> conflicts = conflictsWith(rival, throughMmu, false);
+        List<Touch> conflicts = new ArrayList<>();
+        conflictsWith(rival, throughMmu, false).stream().forEach(i -> conflicts.add(touches.get(i)));
         if (throughMmu && !conflicts.isEmpty()) {
             // Whatever the call does after its last conflict may still concern the page.
             conflicts.add(touches.get(touches.size() - 1));
@@ -134,14 +163,11 @@ final class Conflicts {
      * without the locks that are held there counts.
      */
     List<Point> pointsInSections(Conflicts rival, boolean throughMmu) {
-        Map<Touch, Touch> next = new IdentityHashMap<>();
-        for (int i = 0; i + 1 < touches.size(); i++) {
-            next.put(touches.get(i), touches.get(i + 1));
-        }
         List<Point> points = new ArrayList<>();
         Map<Long, Integer> turns = new HashMap<>();
-        for (Touch touch : conflictsWith(rival, throughMmu, true)) {
-            Touch after = next.get(touch);
+        for (int i : conflictsWith(rival, throughMmu, true).stream().toArray()) {
+            Touch touch = touches.get(i);
+            Touch after = i + 1 < touches.size() ? touches.get(i + 1) : null;
             if (after != null
                     && after.section() == touch.section()
                     && touch.time() != Footprint.NO_TIME
@@ -152,6 +178,25 @@ final class Conflicts {
             }
         }
         return points;
+    }
+
+    /**
+     * A moment shortly before the section that runs at this time, and one within it, whatever the rival.
+     *
+     * @param site that of the first point; the second gets the next number
+     */
+    List<Point> pointsAround(int time, long site) {
+        int start = time;
+        int section = -1;
+        for (Touch touch : touches) {
+            if (touch.time() != Footprint.NO_TIME && touch.time() <= time && touch.section() != section) {
+                start = touch.time();
+                section = touch.section();
+            }
+        }
+        return List.of(
+                new Point(Math.max(0, start - MARGIN), site, true, List.of()),
+                new Point((start + time) / 2, site + 1, true, List.of()));
     }
 
     /** The time of one access in each section, whatever the rival. Null if some are not known. */
@@ -180,38 +225,44 @@ final class Conflicts {
     }
 
     /** A rival gets only as far as the first sleeping lock that this call holds against it, or also the first spinlock. */
-    private List<Touch> conflictsWith(Conflicts rival, boolean throughMmu, boolean spinlocks) {
-        List<Touch> conflicts = new ArrayList<>();
-        Map<Long, Integer> barriers = new HashMap<>();
+    private BitSet conflictsWith(Conflicts rival, boolean throughMmu, boolean spinlocks) {
+        @Nullable Use[] shared = sharedWith(rival);
+        BitSet conflicts = new BitSet();
+        Map<Use, Integer> barriers = new HashMap<>();
         int reach = NEVER;
-        for (Touch touch : touches) {
-            Use theirs = rival.uses.get(touch.location());
-            Use ours = uses.get(touch.location());
-            if (throughMmu && touch.table() && touch.writes()) {
-                conflicts.add(touch);
-                continue;
-            }
-            if (theirs == null || ours == null) {
-                continue;
-            }
-            boolean exclusive = code.is(KernelCode.LOCK, touch.instruction());
-            boolean locks = exclusive || code.is(KernelCode.SHARED_LOCK, touch.instruction());
-            boolean spins = spinlocks && code.is(KernelCode.SPIN_LOCK, touch.instruction());
-            boolean unlocks = code.is(KernelCode.UNLOCK, touch.instruction())
-                    || spinlocks && code.is(KernelCode.SPIN_UNLOCK, touch.instruction());
-            if (locks || spins || unlocks) {
-                barriers.put(
-                        touch.location(),
-                        spins ? theirs.spins : exclusive ? theirs.locks : locks ? theirs.locksForItself : NEVER);
-                reach = barriers.values().stream()
-                        .mapToInt(Integer::intValue)
-                        .min()
-                        .orElse(NEVER);
-            }
-            if (!(ours.blind && theirs.blind) && (touch.writes() ? theirs.touches : theirs.writes) < reach) {
-                conflicts.add(touch);
+        for (int i = 0; i < shared.length; i++) {
+            Use theirs = shared[i];
+            if (throughMmu && touches.get(i).table() && touches.get(i).writes()) {
+                conflicts.set(i);
+            } else if (theirs != null) {
+                KernelCode lock = locking.get(i);
+                if (lock != null && (spinlocks || lock != KernelCode.SPIN_LOCK && lock != KernelCode.SPIN_UNLOCK)) {
+                    barriers.put(theirs, theirs.waitsAfter(lock));
+                    barriers.remove(theirs, NEVER);
+                    reach = barriers.isEmpty() ? NEVER : Collections.min(barriers.values());
+                }
+                if ((touches.get(i).writes() ? theirs.touches : theirs.writes) < reach) {
+                    conflicts.set(i);
+                }
             }
         }
         return conflicts;
+    }
+
+    /** For each touch, the rival's use of its location. Null if neither call writes there, or both start by overwriting. */
+    private @Nullable Use[] sharedWith(Conflicts rival) {
+        @Nullable Use[] shared = new Use[touches.size()];
+        for (int i = 0, j = 0; i < uses.length && j < rival.uses.length; ) {
+            Use ours = uses[i];
+            Use theirs = rival.uses[j];
+            if (ours.location == theirs.location
+                    && Math.min(ours.writes, theirs.writes) != NEVER
+                    && !(ours.blind && theirs.blind)) {
+                ours.all.forEach(index -> shared[index] = theirs);
+            }
+            i += ours.location <= theirs.location ? 1 : 0;
+            j += theirs.location <= ours.location ? 1 : 0;
+        }
+        return shared;
     }
 }

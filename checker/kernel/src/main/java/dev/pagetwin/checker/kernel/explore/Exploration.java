@@ -37,6 +37,16 @@ public record Exploration(
     /** The same for injected failures. */
     public static final String UNINJECTED = "left out of injection";
 
+    /** The failures that were injected from a saved state, and those that then ran again with the leak checks. */
+    public static final String SCREENED = "failures injected from a saved state",
+            WHOLE_SCREENED = "such failures checked for leaks";
+
+    /** The schedules that ran again to the exit of their processes, with the leak checks. */
+    public static final String WHOLE_RACES = "schedules checked for leaks";
+
+    /** Those that were due the same, and for which the budget did not suffice. */
+    public static final String UNCHECKED_RACES = "schedules left out of leak checks";
+
     /** The calls that had at least {@link #MAX_INJECTIONS} places for a failure. */
     public static final String CAPPED = "calls with more to inject";
 

@@ -63,7 +63,7 @@ public final class Explorer {
             List<Call> made = from.depth() < depth - 1 ? alphabet.builders() : List.of();
             return alphabet.all(call -> !made.contains(call));
         });
-        return graph.finish(levels, Long.MAX_VALUE);
+        return graph.finish(levels, Long.MAX_VALUE, 0);
     }
 
     private List<State> at(int depth) {

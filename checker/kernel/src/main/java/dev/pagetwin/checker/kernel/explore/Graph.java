@@ -116,6 +116,11 @@ final class Graph {
         whole.statistics().add(subject.statistics());
     }
 
+    /** Returns whether one of these is new. */
+    boolean addBranches(List<Trace.Branch> outcomes) {
+        return branches.addAll(outcomes);
+    }
+
     private void put(Transition transition) {
         transitions.put(transition.key(), transition);
         if (transition.result() == Transition.Result.FAILED_PRIVATELY) {
@@ -193,6 +198,11 @@ final class Graph {
         return whole.checkLeaks(promising().stream().filter(Transition::passed).toList(), budget);
     }
 
+    /** See {@link WholePrograms#checkAlone}. */
+    int checkAlone(List<Program> programs, long budget) {
+        return whole.checkAlone(programs, budget, Exploration.WHOLE_RACES);
+    }
+
     void end() {
         ended = true;
     }
@@ -257,10 +267,11 @@ final class Graph {
         return new Exploration.Branches(ran, branches.size() - ran);
     }
 
-    /** Checks for leaks and error paths within a budget, and confirms the differences from the base. */
-    Exploration finish(List<Exploration.Level> levels, long budget) {
+    /** Checks for leaks and error paths within the budgets of {@link WholePrograms#finish}, and confirms the differences from the base. */
+    Exploration finish(List<Exploration.Level> levels, long budget, long screening) {
         monitor.stage(0.8);
-        long spent = ended() ? 0 : whole.finish(promising(), budget);
+        long spent = ended() ? 0 : whole.finish(promising(), budget, screening);
+        add(whole.screener());
         hidePrivate();
         List<Transition> made = transitions();
         coverage.or(triage.runner().coverage());

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The kinds of kernel functions that matter to conflicts. They are known by their names. */
 enum KernelCode {
@@ -40,6 +41,17 @@ enum KernelCode {
                 byKind.put(kind, find.apply(kind));
             }
             return new Instructions(byKind);
+        }
+
+        /** What an instruction does to a lock, or null. */
+        @Nullable
+        KernelCode locking(int instruction) {
+            for (KernelCode kind : values()) {
+                if (kind != BOOKKEEPING && is(kind, instruction)) {
+                    return kind;
+                }
+            }
+            return null;
         }
 
         boolean is(KernelCode kind, int instruction) {

@@ -11,10 +11,13 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +36,7 @@ final class Races implements AutoCloseable {
     private static final int STATES_PER_ROUND = 4;
     private static final int CALLS_PER_STATE = 3;
     private static final int PREDECESSORS_PER_ROUND = 16;
+    private static final int WINDOW_CALLS_PER_ROUND = 6;
     private static final int TURNS = 3;
 
     /** So many schedules are grouped by their state at a time, since entering one costs as much as several. */
@@ -56,7 +60,14 @@ final class Races implements AutoCloseable {
     /** In microseconds. Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_TIME = 800;
 
+    /** By so much the rank of a pair falls once it has run code of the changed functions that nothing else has. */
+    private static final int REWARD = 6;
+
+    /** In percent of a round, and on top of it. */
+    private static final int LEAK_CHECKS = 12;
+
     private final Graph graph;
+    private final BitSet functions;
     private final Subject subject;
     private final @Nullable Subject onTwoCpus;
     private final @Nullable Recorder recorder;
@@ -80,8 +91,20 @@ final class Races implements AutoCloseable {
     /** A pair that has failed is not tried again in that root, since a bug of the base would fail at many points. */
     private final Set<List<Object>> failed = new HashSet<>();
 
+    /** The instructions of the changed functions that have not run. */
+    private final BitSet unrun = new BitSet();
+
+    private final Set<Pair> rewarded = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** The ways that races have taken through the changed functions, and a program for each that awaits its leak check. */
+    private final Set<List<Integer>> ways = new HashSet<>();
+
+    private final List<Program> unchecked = new ArrayList<>();
+
     /** The kinds of schedule share the work, since their ranks cannot be compared. */
     private enum Kind {
+        /** At a changed line, whether or not the two conflict. */
+        WINDOW(40),
         CHANGED_CALL_FIRST(25),
         RIVAL_FIRST(30),
         /** The changed call interrupts the call that has led to its state. */
@@ -89,10 +112,10 @@ final class Races implements AutoCloseable {
         TWO_CPUS(20),
         TWO_PREEMPTIONS(8);
 
-        private final int percent;
+        private final int share;
 
-        Kind(int percent) {
-            this.percent = percent;
+        Kind(int share) {
+            this.share = share;
         }
     }
 
@@ -121,6 +144,8 @@ final class Races implements AutoCloseable {
     Races(Kernels kernels, Graph graph) {
         Subject.Image base = kernels.base();
         this.graph = graph;
+        this.functions = kernels.around();
+        this.unrun.or(functions);
         this.subject = new Subject(kernels.tested());
         this.onTwoCpus = kernels.features().has(Feature.TWO_CPUS) ? new Subject(kernels.tested()) : null;
         this.recorder = Recorder.of(kernels.tested(), kernels.marks(), kernels.around());
@@ -134,19 +159,38 @@ final class Races implements AutoCloseable {
             return;
         }
         long start = work();
+        unrun.andNot(graph.coverage());
+        for (Transition one : forWindows()) {
+            if (work() - start < budget / 10 && !graph.ended()) {
+                graph.progress("finding rivals", work() - start, budget);
+                planWindows(footprints, one.from(), single(one.call()));
+            }
+        }
+        attempt(footprints, start, budget / 4, Kind.WINDOW);
         for (Transition one : afterNewCalls()) {
-            if (work() - start < budget / 6 && !graph.ended()) {
+            if (work() - start < budget * 3 / 8 && !graph.ended()) {
                 planWithPredecessor(footprints, one);
             }
         }
         for (Map.Entry<State, List<Call>> state : fresh().entrySet()) {
-            if (work() - start < budget / 3 && !graph.ended()) {
+            if (work() - start < budget / 2 && !graph.ended()) {
                 graph.progress("finding rivals", work() - start, budget);
                 plan(footprints, state.getKey(), state.getValue());
             }
         }
-        waiting.values().forEach(list -> list.sort(Comparator.comparingInt(Schedule::rank)));
-        for (Kind kind = nextKind(); kind != null && work() - start < budget && !graph.ended(); kind = nextKind()) {
+        attempt(footprints, start, budget, Kind.values());
+        release();
+        unchecked
+                .subList(0, graph.checkAlone(unchecked, budget * LEAK_CHECKS / 100))
+                .clear();
+    }
+
+    /** Tries schedules of these kinds, until the work since {@code start} has reached the budget. */
+    private void attempt(Recorder footprints, long start, long budget, Kind... kinds) {
+        sortSchedules();
+        for (Kind kind = nextKind(kinds);
+                kind != null && work() - start < budget && !graph.ended();
+                kind = nextKind(kinds)) {
             List<Schedule> all = waiting.getOrDefault(kind, List.of());
             List<Schedule> next = all.subList(0, Math.min(BATCH, all.size()));
             List<Schedule> batch = new ArrayList<>(next);
@@ -159,14 +203,40 @@ final class Races implements AutoCloseable {
             }
             spent.put(kind, spent.getOrDefault(kind, 0L) + work() - before);
         }
-        release();
+    }
+
+    private void sortSchedules() {
+        waiting.values()
+                .forEach(list -> list.sort(
+                        Comparator.comparingInt(one -> one.rank() - (rewarded.contains(one.pair()) ? REWARD : 0))));
+    }
+
+    /**
+     * Code that only a race reaches retries or backs out, and is where references get lost. So each new way is due a leak
+     * check. One with new code comes first, and its pair gets more of its schedules tried.
+     */
+    private void learn(Pair pair, Outcome outcome, int first) {
+        Trace trace = outcome.trace();
+        // The guest with two CPUs counts no kmalloc objects.
+        if (!ways.add(List.of(
+                trace.path(first, first + 1, functions),
+                outcome.program().setup().get(Arg.CPUS)))) {
+            return;
+        }
+        boolean newCode =
+                graph.addBranches(trace.branches()) || trace.coverage().intersects(unrun);
+        unchecked.add(newCode ? 0 : unchecked.size(), outcome.program());
+        unrun.andNot(trace.coverage());
+        if (newCode && rewarded.add(pair)) {
+            sortSchedules();
+        }
     }
 
     /** The kind that has had the least of its share; null if no schedule is left. */
-    private @Nullable Kind nextKind() {
-        return Stream.of(Kind.values())
+    private @Nullable Kind nextKind(Kind... kinds) {
+        return Stream.of(kinds)
                 .filter(kind -> !waiting.getOrDefault(kind, List.of()).isEmpty())
-                .min(Comparator.comparingDouble(kind -> (double) spent.getOrDefault(kind, 0L) / kind.percent))
+                .min(Comparator.comparingDouble(kind -> (double) spent.getOrDefault(kind, 0L) / kind.share))
                 .orElse(null);
     }
 
@@ -206,11 +276,18 @@ final class Races implements AutoCloseable {
                         .filter(one -> one.way().context() != 0 || one.ranPatch())
                         .filter(one -> mayRace(one.call()))
                         .filter(one -> !graph.isPrivate(one.program()))
+                        .sorted(Comparator.comparing(Transition::open).thenComparingInt(one -> intricacy(one.call())))
                         .toList())
                 .stream()
                 .filter(wanted)
                 .sorted(Comparator.comparing(one -> Aim.slow(one.call())))
                 .toList();
+    }
+
+    /** Of the calls that take one way, a plain access holds the fewest locks, and the specification defines most of its races. */
+    private static int intricacy(Call call) {
+        CallRow row = CallTable.row(call.type());
+        return row.has(CallRow.Flag.ORDINARY) && call.type().access() ? 0 : row.simpler() == call.type() ? 1 : 2;
     }
 
     /** A few transitions, each with a way through the patch that is new after the type of call before it. */
@@ -223,6 +300,39 @@ final class Races implements AutoCloseable {
             }
         }
         return chosen;
+    }
+
+    /** A few transitions, each the first with its way through the changed functions in its root. */
+    private List<Transition> forWindows() {
+        return candidates(Transition::ranPatch).stream()
+                .filter(one -> seen.add(List.of(Kind.WINDOW, one.from().root().name(), one.way())))
+                .limit(WINDOW_CALLS_PER_ROUND)
+                .toList();
+    }
+
+    /**
+     * A rival is recorded alone, so it has no conflict on what the changed call is only about to create. And a deleted
+     * check has none either. So each call that changes pages is tried just before and after the changed lines.
+     */
+    private void planWindows(Recorder footprints, State state, Call call) {
+        Recorder.Profile own = footprints.profile(Race.path(state, 1), call);
+        List<Point> points = own.windows();
+        Set<List<Object>> kinds = new HashSet<>();
+        for (Call rival : rivals(state, call, Set.of())) {
+            Race race = changesPages(rival) && kinds.add(List.of(rival.type(), rival.mm()))
+                    ? Race.of(state, call, rival)
+                    : null;
+            if (race != null) {
+                Pair pair = new Pair(race, rival, own, 0);
+                points.forEach(point -> add(Kind.WINDOW, pair, List.of(new Place(point, 0))));
+            }
+        }
+    }
+
+    private static boolean changesPages(Call call) {
+        CallRow row = CallTable.row(call.type());
+        return !Aim.slow(call)
+                && (!row.family().isEmpty() || row.has(CallRow.Flag.DESTRUCTIVE) || call.type() == CallType.STORE);
     }
 
     private static Call last(State state) {
@@ -386,7 +496,13 @@ final class Races implements AutoCloseable {
         List<Long> sites = places.stream().map(place -> place.point().site()).toList();
         int rank = pair.cost() + places.stream().mapToInt(Place::rank).sum();
         rank += Novelty.count(
-                planned, List.of(sites, race.second().type(), race.second().len() > 1, kind));
+                planned,
+                List.of(
+                        sites,
+                        race.second().type(),
+                        race.second().len() > 1,
+                        race.first().mm() == race.second().mm(),
+                        kind));
         rank += doublings(Novelty.count(planned, List.of(race.from().key(), race.first(), race.second(), kind)));
         int time = places.get(0).point().time();
         int resume = places.size() > 1 ? places.get(1).point().time() : 0;
@@ -433,8 +549,11 @@ final class Races implements AutoCloseable {
         if (outcome.failure() != null) {
             failed.add(types);
             graph.judge(new Expansion.Failed(outcome.program(), outcome.failures(), null));
-        } else if (comparison != null && outcome.paused()) {
-            comparison.add(race, schedule.pair().rival(), time - latency, outcome);
+        } else if (outcome.paused()) {
+            learn(schedule.pair(), outcome, path.calls().size() + 1);
+            if (comparison != null) {
+                comparison.add(race, schedule.pair().rival(), time - latency, outcome);
+            }
         }
     }
 
@@ -457,6 +576,7 @@ final class Races implements AutoCloseable {
 
     @Override
     public void close() {
+        graph.count(Exploration.UNCHECKED_RACES, unchecked.size());
         subjects().forEach(graph::add);
         release();
         if (recorder != null) {

@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -22,11 +24,15 @@ final class Recorder implements AutoCloseable {
     /** Recording makes an instruction about so many times as dear. */
     private static final int SLOWDOWN = 3;
 
-    /** Its first call takes longer than the delay. */
+    /** In instructions: fewer than it takes to drop a lock. */
+    private static final int ADJACENT = 12;
+
+    /** Its mmap takes longer than the delay. */
     private static final Program TIMED =
-            Program.parse("setup pages=64; mmap len=64 populate=yes race=1 delay=3000; sleep");
+            Program.parse("setup pages=64" + "; mmap len=64 populate=yes race=1 delay=3000; sleep".repeat(5));
 
     private final Runner runner;
+    private final Vm.Image plain;
     private final BitSet marks;
     private final BitSet functions;
     private KernelCode.@Nullable Instructions code;
@@ -46,6 +52,23 @@ final class Recorder implements AutoCloseable {
                     .map(i -> Math.abs(changed[i] - time))
                     .min()
                     .orElse(Integer.MAX_VALUE);
+        }
+
+        /** The moments around the first run of the first changed line, and of the last one if that is not next to it. */
+        List<Conflicts.Point> windows() {
+            Set<Integer> lines = new HashSet<>();
+            List<Trace.Point> marked = landmarks.stream()
+                    .filter(point -> point.marked() && lines.add(point.mark()))
+                    .toList();
+            Set<Integer> times = new HashSet<>();
+            return IntStream.range(0, marked.size())
+                    .filter(i -> i == 0
+                            || i == marked.size() - 1
+                                    && marked.get(i).delay() - marked.get(0).delay() > ADJACENT)
+                    .mapToObj(marked::get)
+                    .flatMap(point -> conflicts.pointsAround(point.delay() - 1, 2L * point.mark()).stream())
+                    .filter(point -> times.add(point.time()))
+                    .toList();
         }
 
         /** The same moment in another run of the call on the same kernel, by the nearest landmark that both have. */
@@ -72,8 +95,9 @@ final class Recorder implements AutoCloseable {
         }
     }
 
-    private Recorder(Vm.Image image, BitSet marks, BitSet functions) {
+    private Recorder(Vm.Image image, Vm.Image plain, BitSet marks, BitSet functions) {
         this.runner = new Runner(image);
+        this.plain = plain;
         this.marks = marks;
         this.functions = functions;
     }
@@ -81,7 +105,7 @@ final class Recorder implements AutoCloseable {
     /** Null if the kernel's footprints cannot be recorded. {@code functions} are those that have the marks. */
     static @Nullable Recorder of(Subject.Image kernel, BitSet marks, BitSet functions) {
         Vm.Image image = kernel.vms().recording();
-        return image == null ? null : new Recorder(image, marks, functions);
+        return image == null ? null : new Recorder(image, kernel.vms(), marks, functions);
     }
 
     /** Of a call after a path that has a race. One that does not return has no conflicts. */
@@ -109,19 +133,31 @@ final class Recorder implements AutoCloseable {
         KernelCode.Instructions known = code;
         if (known == null) {
             Program timed = new Program(TIMED.setup().with(Arg.SWAP, setup.get(Arg.SWAP)), TIMED.calls());
-            int interrupt =
-                    runner.run(List.of(), timed, true).trace().footprint(1).interrupt();
-            latency = interrupt == Footprint.NO_TIME
-                    ? 0
-                    : interrupt - TIMED.calls().get(0).get(Arg.DELAY);
-            known = KernelCode.Instructions.of(kind -> {
-                BitSet instructions = runner.instructionsOf(kind.names());
-                instructions.andNot(marks);
-                return instructions;
-            });
+            Trace trace = runner.run(List.of(), timed, true).trace();
+            latency = latency(IntStream.iterate(1, call -> call < timed.calls().size(), call -> call + 2)
+                    .map(call -> trace.footprint(call).interrupt()));
+            try (Runner names = new Runner(plain)) {
+                known = KernelCode.Instructions.of(kind -> {
+                    BitSet instructions = names.instructionsOf(kind.names());
+                    instructions.andNot(marks);
+                    return instructions;
+                });
+            }
             code = known;
         }
         return known;
+    }
+
+    /**
+     * From the times of the first interrupt in the races of {@link #TIMED}. It takes the median: a tick or a kernel
+     * thread can delay one by more than most calls take, and then every schedule would miss its point.
+     */
+    static int latency(IntStream interrupts) {
+        int[] times =
+                interrupts.filter(time -> time != Footprint.NO_TIME).sorted().toArray();
+        return times.length == 0
+                ? 0
+                : times[times.length / 2] - TIMED.calls().get(0).get(Arg.DELAY);
     }
 
     /** By how many instructions this kernel's timer interrupt comes after the delay of a race. */

@@ -3,9 +3,12 @@ package dev.pagetwin.checker.kernel.explore;
 import dev.pagetwin.checker.kernel.explore.Expansion.Step;
 import dev.pagetwin.checker.kernel.explore.Job.Checks;
 import dev.pagetwin.checker.text.Phrases;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** The states that two calls can build on a base kernel. No patch affects this work, so its engine can keep it. */
@@ -28,10 +31,22 @@ final class StateMap {
     void build(int depth) {
         run(graph.roots().stream().map(root -> root.job(Checks.OBSERVE)).toList());
         for (int from = 0; from < depth; from++) {
-            run(AimedSearch.takingTurns(at(from)).stream()
+            run(takingTurns(at(from)).stream()
                     .map(state -> new Job(state, graph.alphabet(state).builders(), Checks.OBSERVE, false))
                     .toList());
         }
+    }
+
+    /** The same states, with their roots taking turns. A special root has every third. */
+    private static List<State> takingTurns(List<State> states) {
+        Map<String, Integer> counts = new HashMap<>();
+        Map<Integer, List<State>> turns = new TreeMap<>();
+        for (State state : states) {
+            int turn = Novelty.count(counts, state.root().name());
+            turns.computeIfAbsent(state.root().special() ? 3 * turn : turn, any -> new ArrayList<>())
+                    .add(state);
+        }
+        return turns.values().stream().flatMap(List::stream).toList();
     }
 
     private void run(List<Job> jobs) {

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.explore;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Session;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -13,9 +14,12 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Runs transitions to the exit of their processes, which leak checks need, and with injected failures. That takes
@@ -28,6 +32,7 @@ final class WholePrograms {
 
     private final Ending ending;
     private final Session session;
+    private final Subject screener;
 
     /** The transitions that were checked for leaks, by {@link Transition#kind}. */
     private final Set<List<Object>> checked = new HashSet<>();
@@ -39,6 +44,7 @@ final class WholePrograms {
         this.triage = triage;
         this.monitor = monitor;
         this.ending = new Ending(triage, monitor);
+        this.screener = new Subject(kernels.tested());
         this.session = new Session(triage.runner(), triage.bugs(), ending);
     }
 
@@ -67,8 +73,12 @@ final class WholePrograms {
         });
     }
 
-    /** Checks for leaks, and then fails each allocation and I/O in turn if there is a patch. */
-    long finish(List<Transition> transitions, long budget) {
+    /**
+     * Checks for leaks, and then fails each allocation and I/O in turn if there is a patch.
+     *
+     * @param screening a further budget, for those that the first leaves without injected failures
+     */
+    long finish(List<Transition> transitions, long budget, long screening) {
         List<Transition> chosen = chosen(transitions);
         List<Transition> ran = chosen.stream().filter(Transition::passed).toList();
         List<Transition> injectable = chosen.stream()
@@ -82,8 +92,80 @@ final class WholePrograms {
             inject(one);
         });
         statistics().add(Exploration.UNCHECKED, unchecked(ran).size());
-        statistics().add(Exploration.UNINJECTED, injectable.size() - injected.size());
+        screen(injectable.subList(injected.size(), injectable.size()), screening);
         return work;
+    }
+
+    /**
+     * Injects failures from the saved state before each call, which is several times as cheap and sees no leak. A
+     * failure that leads through the changed functions in a new way then runs as a whole program.
+     */
+    private void screen(List<Transition> transitions, long budget) {
+        Map<Integer, Program> byWay = new LinkedHashMap<>();
+        int done = 0;
+        try (screener) {
+            for (; done < transitions.size() && screener.work() < budget * 2 / 3 && !enough(); done++) {
+                monitor.progress("injected failures", screener.work(), budget);
+                screen(transitions.get(done), byWay);
+            }
+        }
+        statistics().add(Exploration.UNINJECTED, transitions.size() - done);
+        checkAlone(List.copyOf(byWay.values()), budget / 3, Exploration.WHOLE_SCREENED);
+    }
+
+    /** The trip to swap is made once for each way. */
+    private void screen(Transition transition, Map<Integer, Program> byWay) {
+        Program plain = transition.from().path();
+        Program withErrors = withIoErrors(plain);
+        Program path = kernels.features().lacks(withErrors) == null ? withErrors : plain;
+        int index = path.calls().size();
+        Program whole = path == plain ? program(transition) : withIoErrors(program(transition));
+        Set<Integer> ways = new HashSet<>();
+        failEach(whole, index, failing -> {
+            Outcome entered = screener.pauseAfter(path);
+            if (!entered.paused()) {
+                statistics().add(Exploration.UNINJECTED, 1);
+                judge(entered);
+                return false;
+            }
+            Outcome outcome = screener.resume(
+                    new Program(path.setup(), failing.calls().subList(0, index + 1)), transition.open());
+            boolean injected = injected(outcome, index);
+            int way = outcome.trace().path(index + 1, kernels.around());
+            if (injected && outcome.paused() && ways.add(way)) {
+                outcome = screener.resume(new Program(path.setup(), failing.calls()), transition.open());
+            }
+            statistics().add(Exploration.SCREENED, injected ? 1 : 0);
+            if (outcome.failure() != null) {
+                judge(outcome);
+                return false;
+            }
+            if (injected && way != 0 && way != transition.way().context()) {
+                byWay.putIfAbsent(way, failing);
+            }
+            return injected;
+        });
+    }
+
+    /** The judge takes over the VM, and gives it back. */
+    private void judge(Outcome outcome) {
+        screener.close();
+        triage.bugs().add(List.of(), outcome.program(), outcome.failures());
+        triage.runner().close();
+    }
+
+    /**
+     * Runs each program from the initial state, where its race or its injected failure hits the same place again, with
+     * the leak checks. Returns for how many the budget was enough.
+     */
+    int checkAlone(List<Program> programs, long budget, String counter) {
+        long before = statistics().get(counter);
+        each("leaks", programs, budget, program -> {
+            session.test(program, false);
+            session.endBatch();
+            statistics().add(counter, 1);
+        });
+        return (int) (statistics().get(counter) - before);
     }
 
     /** The transitions that have passed, and whose whole program may show a security bug. */
@@ -91,15 +173,20 @@ final class WholePrograms {
         return failedPrivately;
     }
 
+    /** It has made the calls with failures that were injected from a saved state. */
+    Subject screener() {
+        return screener;
+    }
+
     Statistics statistics() {
         return session.statistics();
     }
 
-    private long each(String stage, List<Transition> transitions, long budget, Consumer<Transition> test) {
+    private <T> long each(String stage, List<T> all, long budget, Consumer<T> test) {
         long start = work();
-        for (int i = 0; i < transitions.size() && work() - start < budget && !enough(); i++) {
-            monitor.progress(stage, i, transitions.size());
-            test.accept(transitions.get(i));
+        for (int i = 0; i < all.size() && work() - start < budget && !enough(); i++) {
+            monitor.progress(stage, i, all.size());
+            test.accept(all.get(i));
         }
         session.endBatch();
         // The threads of the search can use its VM.
@@ -123,22 +210,29 @@ final class WholePrograms {
     private void inject(Transition transition) {
         Program program = program(transition);
         int index = transition.from().path().calls().size();
-        failEach(program, index);
+        Predicate<Program> run = failing -> injected(session.test(failing, false), index);
+        failEach(program, index, run);
         Transition.Costs cost = transition.cost();
         if (cost == null || cost.now().get(Transition.Metric.SWAP_IO.ordinal()) > 0) {
-            failEach(new Program(program.setup().with(Arg.IO_ERRORS, true), program.calls()), index);
+            failEach(withIoErrors(program), index, run);
         }
     }
 
-    private void failEach(Program program, int index) {
+    private static Program withIoErrors(Program program) {
+        return new Program(program.setup().with(Arg.IO_ERRORS, true), program.calls());
+    }
+
+    private static boolean injected(Outcome outcome, int index) {
+        Trace.Completion done = outcome.trace().completion(index + 1);
+        return done != null && done.injected();
+    }
+
+    /** {@code run} says whether to go on with the next allocation. */
+    private void failEach(Program program, int index, Predicate<Program> run) {
         for (int n = 1; n <= Exploration.MAX_INJECTIONS && !enough(); n++) {
             int nth = n;
             Program failing = program.with(index, call -> call.with(Arg.FAIL_NTH, nth));
-            if (kernels.features().lacks(failing) != null || !failing.defined().equals(failing)) {
-                return;
-            }
-            Trace.Completion done = session.test(failing, false).trace().completion(index + 1);
-            if (done == null || !done.injected()) {
+            if (kernels.features().lacks(failing) != null || !failing.defined().equals(failing) || !run.test(failing)) {
                 return;
             }
         }

@@ -297,6 +297,63 @@ class AimedSearchTest {
         assertThat(run.blamed().finding().program().toString()).contains("fail-nth=3");
     }
 
+    @Test
+    void aChangedLineAlsoRacesWithCallsThatShowNoConflict() {
+        Run run = aim("warning unrecorded on madvise.cold race=1, munmap", AMPLE, CallType.COLD);
+        assertThat(run.blamed().finding().program().uses(Arg.RACE)).isTrue();
+    }
+
+    @Test
+    void aRaceWithANewWayThroughTheChangedFunctionsIsCheckedForLeaks() {
+        String leaks = "leak pages on madvise.cold race=1, mlock; leak pages on mlock race=1, madvise.cold";
+        Run run = FakeSearch.of(leaks + "; leak pages on madvise.cold race=1, madvise.cold", "", CallType.COLD)
+                .aimed()
+                .aim(AMPLE, 0, 2);
+        assertThat(run.blamed().finding().failure().title()).startsWith("leaked");
+        assertThat(run.blamed().finding().program().uses(Arg.RACE)).isTrue();
+    }
+
+    /** No budget is left for whole programs. The leak shows only if the failure takes a branch of its own. */
+    @ParameterizedTest
+    @CsvSource({"warning made_up, 0", "branch on mprotect fail-nth=3; leak pages, 1"})
+    void failuresAreAlsoInjectedFromASavedState(String bug, long leakChecks) {
+        FakeSearch search = FakeSearch.of(bug + " on mprotect fail-nth=3", "", CallType.MPROTECT)
+                .aimed();
+        WholePrograms whole = new WholePrograms(search.kernels(), search.triage(), search);
+        Job job = new Job(state(0), List.of(Call.parse("mprotect prot=ro")), Job.Checks.JUDGE, true);
+        whole.finish(
+                List.of(Expander.expand(search.kernels(), job, search)
+                        .steps()
+                        .get(0)
+                        .from(job.from())),
+                0,
+                AMPLE);
+        assertThat(search.triage().bugs().all()).singleElement().matches(Bug::isNew);
+        assertThat(whole.statistics().get(Exploration.WHOLE_SCREENED)).isEqualTo(leakChecks);
+    }
+
+    @Test
+    void aCallAfterARareWayIsJudgedAlthoughItDoesNotRunThePatch() {
+        String rare = "mlock, fork, madvise.cold";
+        Run run = aim("branch on " + rare + "; lost-data on " + rare + ", migrate, read", AMPLE, CallType.COLD);
+        assertThat(run.blamed().finding().program().calls())
+                .extracting(Call::type)
+                .containsSubsequence(CallType.COLD, CallType.MIGRATE);
+    }
+
+    @Test
+    void aRootWithAWayOfItsOwnGetsAsManyTurnsAsThoseThatShareOne() {
+        Aim aim = new Aim();
+        List<State> states = new ArrayList<>();
+        for (Root root : roots("anon|mthp|cont|thp")) {
+            IntStream.range(0, 20).forEach(i -> states.add(new State(root, root.program(), 1, List.of(), "" + i)));
+            aim.hit(made(states.get(states.size() - 1), "load", root.name().equals("thp") ? 3 : 1));
+        }
+        assertThat(new Sweep(states, any -> List.of(Call.parse("load")), 8, aim).next(12, true))
+                .filteredOn(job -> job.from().root().name().equals("thp"))
+                .hasSize(6);
+    }
+
     private static Transition made(State from, String call, int path) {
         return new Transition(
                 from, Call.parse(call), false, new Transition.Way(path, 0), Result.PASSED, List.of(), null);

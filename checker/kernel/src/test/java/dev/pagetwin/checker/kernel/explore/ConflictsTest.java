@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,19 @@ class ConflictsTest {
                         .map(point -> "" + point.time())
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(times);
+    }
+
+    @Test
+    void aChangedLineHasAPointBeforeItsSectionAndOneInIt() {
+        assertThat(call("a ".repeat(20) + "<Lcc>L d", false).pointsAround(230, 0))
+                .extracting(Conflicts.Point::time)
+                .containsExactly(110, 220);
+    }
+
+    @Test
+    void oneDisturbedRaceDoesNotMoveEverySchedule() {
+        assertThat(Recorder.latency(IntStream.of(43_180, 2790, Footprint.NO_TIME, 2790, 100)))
+                .isEqualTo(-210);
     }
 
     @Test

@@ -19,6 +19,9 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
     /** In instructions, like all times. */
     static final int CALL_DURATION = 40_000;
 
+    /** The subject of a race at a changed line, whose calls have no conflict when each runs alone. */
+    private static final String UNRECORDED = "unrecorded";
+
     private static final int WINDOW_START = 5000;
     private static final int WINDOW_LENGTH = 400;
     private static final int DELAY_PER_SHIFT = 3000;
@@ -55,7 +58,13 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
     boolean conflicts(CallType type) {
         return bugs.stream()
                 .filter(bug -> bug.trigger().stream().anyMatch(call -> call.has(Arg.RACE)))
+                .filter(bug -> !bug.subject().equals(UNRECORDED))
                 .anyMatch(bug -> bug.trigger().stream().anyMatch(call -> call.type() == type));
+    }
+
+    /** Whether the {@link #window} lies in a changed line. */
+    boolean marksWindow() {
+        return bugs.stream().anyMatch(bug -> bug.subject().equals(UNRECORDED));
     }
 
     /** Whether a bug needs two CPUs. Then the {@link #window} lies within one section. */

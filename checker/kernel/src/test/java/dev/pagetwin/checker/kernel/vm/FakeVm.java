@@ -265,8 +265,13 @@ public final class FakeVm implements Vm {
             answer.messages.add(new Message(Protocol.Message.ACCESS, index, bytes(page)));
         }
         if (profile) {
+            // A point has the time at which its block ends.
+            long mark = kernel.marksWindow() ? (long) firstInstruction(call.type()) << Integer.SIZE | 1 : 0;
             answer.send(
-                    Protocol.Message.POINT, index, kernel.window(), call.type().ordinal());
+                    Protocol.Message.POINT,
+                    index,
+                    kernel.window() + mark,
+                    call.type().ordinal());
         }
         if (profile && kernel.conflicts(call.type())) {
             answer.send(

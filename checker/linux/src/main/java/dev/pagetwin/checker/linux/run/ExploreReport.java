@@ -92,6 +92,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 "leaks",
                 Phrases.count(search.statistics().get("programs"), "program") + " checked, with "
                         + Phrases.count(search.statistics().get("injected failures"), "injected failure"));
+        if (aimed) {
+            summary.detail(
+                    "injected",
+                    Phrases.count(search.statistics().get(Exploration.SCREENED), "further failure")
+                            + " from a saved state, " + search.statistics().get(Exploration.WHOLE_SCREENED)
+                            + " of them checked for leaks");
+        }
         if (search.levels().isEmpty()) {
             summary.line(LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (aimed) {
@@ -154,6 +161,10 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                         counts.get(Exploration.PREEMPTED_TWICE),
                         counts.get(Exploration.ON_TWO_CPUS),
                         Phrases.count(counts.get(Exploration.OUTCOMES), "outcome")));
+        summary.line(
+                LEFT_OUT,
+                "the leak check in all but " + Phrases.count(counts.get(Exploration.WHOLE_RACES), "schedule") + "; "
+                        + counts.get(Exploration.UNCHECKED_RACES) + " more took a new way");
         if (counts.get(Exploration.UNDECIDED) > 0) {
             summary.line(
                     LEFT_OUT,
