@@ -362,13 +362,14 @@ def steps(*statements):
     return ';\n\tfor (int turn = 0; turn < 20; turn++)\n\t\tcpu_relax();\n\t'.join(statements) + ';'
 
 
-def race(says, patch):
-    """The shrunk program must have a race, and at most 10 calls."""
-    return Case(1, rf'FAIL: {says}(?!.* 11 \S+ mm=).* race=\d', 'diff', [patch])
+def race(says, patch, before=''):
+    """The shrunk program must have a race, and at most 10 calls. `before` must be in the summary."""
+    return Case(1, rf'{before}FAIL: {says}(?!.* 11 \S+ mm=).* race=\d', 'diff', [patch], options=['--verbose'] if before else [])
 
 
+NOT_BY_CHANCE = 'random programs, because of --fail-fast.*'
 CASES |= {
-    'race-cow': race('', edit(MEMORY, 'wp_page_copy', r'pte_same\(.*orig_pte\)', r'(\g<0> || jiffies)')),
+    'race-cow': race('', edit(MEMORY, 'wp_page_copy', r'pte_same\(.*orig_pte\)', r'(\g<0> || jiffies)'), NOT_BY_CHANCE),
     'race-first-touch': race('', edit(MEMORY, 'do_anonymous_page', r'(?<=&& )vmf_pte_changed\(\w+\)', r'\g<0> && !jiffies')),
     'late-tags': Case(1, 'TagsBeforeMapping', 'diff', [first(MEMORY, 'do_swap_page', 'u8 late[MTE_PAGE_TAG_STORAGE];\n\tstruct page *late_page = NULL;')
                            + edit(MEMORY, 'do_swap_page', r'\tupdate_mmu_cache_range.*\n', r'\g<0>\tif (exclusive && page_mte_tagged(page)) {\n'
@@ -378,6 +379,7 @@ CASES |= {
                                   r'\t\tput_page(late_page);\n\t}\n\g<0>')]),
     'race-late-flush': race('NoReuseBeforeFlush', edit(
         'mm/mremap.c', 'move_ptes', r'(?s)(\tif \(force_flush\)\n[^;]*;\n)(.*)(\treturn err;)', r'\2\1\3')),
+    'race-leak': race('leaked', edit('mm/swap_state.c', '__read_swap_cache_async', r'!\(\*new_page_allocated\)', '!result')),
     'kswapd-tags': Case(1, 'lost tags.* kswapd', 'diff', [first(MTESWAP, 'mte_save_tags', 'if (current_is_kswapd())\n\t\treturn 0;')]),
     'guest-tags': Case(1, r'lost tags.* guest\.stg', 'diff', [edit('arch/arm64/kvm/mmu.c', 'sanitise_mte_tags', r'set_page_mte_tagged\(page\)', 'clear_bit(PG_mte_lock, &page->flags)')]),
     'race-two-preemptions': race('WARNING', shared('trial_phase', 'mm/mlock.c') + first('mm/mlock.c', 'munlock', steps('WRITE_ONCE(trial_phase, 1)', 'WARN_ON(xchg(&trial_phase, 0) == 2)'))

@@ -94,6 +94,7 @@ def removed_functions(old, new):
 def unfixed(old, new, functions, removed):
     """The lines of the file `new` without the fix. Other lines keep their comments, so the patch is as small as the fix."""
     old_code, code, lines = read(old), read(new), new.read_text().split('\n')
+    helpers = {}
     for function, name in sorted(((definition(code, name), name) for name in functions), reverse=True):
         parts = functions[name]
         before = definition(old_code, name) if set(parts) - set(EDITS) else function
@@ -101,8 +102,10 @@ def unfixed(old, new, functions, removed):
         for start, end, wanted_start, wanted_end in reversed(hunks(texts(function), wanted)):
             first = function[start][0] - 1
             lines[first:function[end - 1][0] if end > start else first] = wanted[wanted_start:wanted_end]
-        for call in sorted(set(re.findall(r'(\w+)\(', ' '.join(wanted))) & set(removed)):
-            lines[function[0][0] - 1:function[0][0] - 1] = removed[call].split('\n')
+        for call in set(re.findall(r'(\w+)\(', ' '.join(wanted))) & set(removed):
+            helpers[call] = removed[call]
+    # Before the file's first changed function, which was edited last.
+    lines[function[0][0] - 1:function[0][0] - 1] = [line for name in sorted(helpers) for line in helpers[name].split('\n')]
     return lines
 
 
