@@ -19,6 +19,7 @@ import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -170,6 +171,10 @@ final class Expander implements AutoCloseable {
     /** The path, the call, and the observation of its effect. */
     private static Program observed(State from, Move move, boolean compared) {
         List<Call> calls = new ArrayList<>(List.of(move.call()));
+        // While direct I/O waits for the disk, the scheduler decides how far the swap device gets.
+        if (move.call().type() == CallType.DIRECT_READ || move.call().type() == CallType.DIRECT_WRITE) {
+            calls.addAll(from.root().awaitIo(move.call().mm()));
+        }
         calls.addAll(from.root().observation(move.after(), compared));
         return from.then(calls);
     }

@@ -45,6 +45,18 @@ class RootTest {
     }
 
     @Test
+    void swapIoEndsBeforeTheEffectOfDirectIoIsObserved() {
+        Root root = root("anon-untagged");
+        State state = new State(root, root.program(), 0, List.of(), "");
+        for (String call : List.of("direct.read", "direct.write", "store")) {
+            Alphabet.Move move = alphabet(root, root.program()).move(Call.parse(call));
+            List<Call> calls = Expander.whole(state, move, true).calls();
+            assertThat(calls.get(root.program().calls().size() + 1).type())
+                    .isEqualTo(call.equals("store") ? CallType.OBSERVE : CallType.SLEEP);
+        }
+    }
+
+    @Test
     void theFolioCanMoveToTheTargetOfItsRoot() {
         Root root = root("cont-movable");
         assertThat(alphabet(root, root.program()).all())
