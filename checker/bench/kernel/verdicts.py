@@ -48,7 +48,8 @@ def verdict(tree, diff, directory):
     if run.returncode == 1:
         return 'failed', report['because']
     if changes:
-        return 'changed', '; '.join(change['observable'] for change in changes)
+        # The rows are published, so they quote no call of a program.
+        return 'changed', '; '.join(re.sub(r' \([^)]* mm=[^)]*\)', '', change['observable']) for change in changes)
     return ('inconclusive', report['because']) if run.returncode else ('missed', 'PASS')
 
 
