@@ -158,6 +158,9 @@ public class ProofTest {
                         classPath,
                         "-processorpath",
                         classPath,
+                        // The default of JDK 17 depends on the locale.
+                        "-encoding",
+                        "UTF-8",
                         "-processor",
                         NullnessChecker.class.getName() + "," + SubtypingChecker.class.getName(),
                         "-Awarns",
