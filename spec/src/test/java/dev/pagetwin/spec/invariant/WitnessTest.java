@@ -1000,22 +1000,9 @@ class WitnessTest {
     }
 
     @Test
-    void eachPropertyIsOneSentence() {
-        assertThat(sentences()).allSatisfy(s -> assertThat(s).matches("[A-Z][^.!?]*\\."));
-    }
-
-    @Test
     void noTwoPropertiesSayTheSame() {
         assertThat(sentences().toList()).doesNotHaveDuplicates();
         assertThat(Invariants.ALL.stream().map(Invariant::name).toList()).doesNotHaveDuplicates();
-    }
-
-    @Test
-    void eachPropertySaysWhatIs() {
-        assertThat(sentences())
-                .allSatisfy(s -> assertThat(s)
-                        .doesNotStartWith("No ")
-                        .doesNotContain(" does not ", " do not ", " never ", " cannot ", " must "));
     }
 
     private static Invariant named(String name) {

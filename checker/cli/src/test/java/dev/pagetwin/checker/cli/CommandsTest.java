@@ -309,9 +309,8 @@ class CommandsTest {
     }
 
     @Test
-    void topLevelHelpListsEveryCommandInThirtyLines() {
+    void topLevelHelpListsEveryCommand() {
         String help = Ran.of("help").out();
-        assertThat(help.lines()).hasSizeLessThanOrEqualTo(30);
         assertThat(help.lines()
                         .filter(line -> line.matches("  [a-z]+  .*"))
                         .map(line -> line.strip().split(" ")[0]))

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,21 +15,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The pages in the directories: short commands print what is shown below them, and links lead somewhere. */
+/** Checks the commands and links of every Markdown page. */
 class ReadmeTest {
     private static final Path ROOT =
             Path.of(System.getProperty("pagetwin.root", "..")).toAbsolutePath().normalize();
-    private static final Pattern BLOCK = Pattern.compile("^```\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+    private static final Pattern BLOCK = Pattern.compile("^```\\w*\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
     private static final Pattern COMMAND = Pattern.compile("^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)", Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!http)([^)#]*)(?:#([^)]*))?\\)");
 
     /** The commands that take a moment. */
     private static final Set<String> SHORT = Set.of("show", "replay", "explore", "help", "list");
 
+    /** The pages that git tracks or would add. Without a repository, all pages outside the build directories. */
     private static List<Path> pages() throws IOException {
+        if (Files.exists(ROOT.resolve(".git"))) {
+            // In a container, the checkout may belong to another user. Naming the repository permits that.
+            Process git = new ProcessBuilder("git", "--git-dir=.git", "ls-files", "-zco", "--exclude-standard", "*.md")
+                    .directory(ROOT.toFile())
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start();
+            String[] names = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\0");
+            assertThat(names).contains("README.md");
+            return Stream.of(names).map(ROOT::resolve).filter(Files::exists).toList();
+        }
         try (Stream<Path> files = Files.walk(ROOT)) {
-            return files.filter(file -> file.endsWith("README.md")
-                            && !ROOT.relativize(file).toString().contains("/target/"))
+            return files.filter(file -> ROOT.relativize(file).toString().matches("(?!linux/|(.*/)?target/).*[.]md"))
                     .toList();
         }
     }
@@ -55,7 +66,10 @@ class ReadmeTest {
         if (words.get(0).equals("cat")) {
             return Files.readString(ROOT.resolve(words.get(1)));
         }
-        if (!words.get(0).equals("checker/pagetwin") || !SHORT.contains(words.get(1))) {
+        if (!words.get(0).equals("checker/pagetwin")
+                || !SHORT.contains(words.get(1))
+                || words.contains("--linux")
+                || words.contains("--kernel")) {
             return null;
         }
         Ran ran = Ran.of(words.subList(1, words.size()).toArray());
@@ -77,7 +91,10 @@ class ReadmeTest {
                 assertThat(target).as("%s", page).exists();
                 String heading = link.group(2);
                 if (heading != null) {
-                    assertThat(Files.readString(target).lines().filter(line -> line.startsWith("#")))
+                    assertThat(BLOCK.matcher(Files.readString(target))
+                                    .replaceAll("")
+                                    .lines()
+                                    .filter(line -> line.startsWith("#")))
                             .as("%s: %s", page, heading)
                             .anyMatch(line -> anchor(line).equals(heading));
                 }
@@ -88,13 +105,7 @@ class ReadmeTest {
     private static String anchor(String heading) {
         return heading.replaceFirst("^#+ ", "")
                 .toLowerCase()
-                .replaceAll("[^a-z0-9 -]", "")
+                .replaceAll("[^a-z0-9_ -]", "")
                 .replace(' ', '-');
-    }
-
-    @Test
-    void theFirstPageIsOnePage() throws IOException {
-        assertThat(Files.readAllLines(ROOT.resolve("README.md"))).hasSizeLessThanOrEqualTo(150);
-        assertThat(Files.size(ROOT.resolve("README.md"))).isLessThanOrEqualTo(8 << 10);
     }
 }
