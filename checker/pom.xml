@@ -157,22 +157,6 @@
       </build>
     </profile>
     <profile>
-      <!-- Audits of the checker itself: mvn -B verify -Pnightly -->
-      <id>nightly</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <includes>
-                <include>**/*Nightly.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- Opens pages in a browser; wants chromium on PATH: mvn -B verify -Pbrowser -->
       <id>browser</id>
       <dependencies>

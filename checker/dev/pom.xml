@@ -11,7 +11,7 @@
 
   <artifactId>pagetwin-dev</artifactId>
   <name>pagetwin dev</name>
-  <description>Tools for maintainers: oracle audit, mutation testing and benchmarks.</description>
+  <description>Tools for maintainers: seeded bug search, mutation testing and benchmarks.</description>
 
   <dependencies>
     <dependency>

@@ -411,11 +411,6 @@ public final class KernelView {
         return k.arch.expectedFileTags(offset, slot, tagsOut);
     }
 
-    /** Whether the slot has leaked tag storage; see {@code ArchHooks.hasLeakedTags}. */
-    public boolean hasLeakedTags(@SlotNo int slot) {
-        return k.arch.hasLeakedTags(slot);
-    }
-
     /** Describes each leak of tag storage, in a deterministic order. */
     public void leakedTags(Consumer<String> report) {
         k.arch.leakedTags(report);

@@ -39,8 +39,6 @@ class ArchitectureTest {
      * A root package holds what all below it use (Geometry), and beside it the façade, which uses all below it. So that
      * this is no cycle, each façade counts as a slice of its own.
      */
-    private static final String BACKGROUND = "dev.pagetwin.checker.large.Background";
-
     private static final Set<String> FACADES = Set.of("dev.pagetwin.impl.Kernel", KERNEL_VIEW);
 
     private static final JavaClasses HOUSE = new ClassFileImporter()
@@ -161,13 +159,10 @@ class ArchitectureTest {
                 .check(HOUSE);
     }
 
-    /** The background is what the specification knows nothing of. */
     @Test
     void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()
-                .that(resideInAPackage("dev.pagetwin.checker..")
-                        .and(DescribedPredicate.not(within(ABSTRACTION)))
-                        .and(DescribedPredicate.not(within(BACKGROUND))))
+                .that(resideInAPackage("dev.pagetwin.checker..").and(DescribedPredicate.not(within(ABSTRACTION))))
                 .should()
                 .dependOnClassesThat(within(KERNEL_VIEW))
                 .check(HOUSE);

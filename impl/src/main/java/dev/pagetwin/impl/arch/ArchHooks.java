@@ -286,14 +286,6 @@ public interface ArchHooks {
     /** Describes each leak of tag storage, such as saved tags for a free slot, in a deterministic order. */
     void leakedTags(Consumer<String> report);
 
-    /**
-     * Whether the slot has leaked tag storage: a per-slot {@link #leakedTags} for incremental checks. If unsupported,
-     * return false; leaks are then found only through {@link #leakedTags}.
-     */
-    default boolean hasLeakedTags(@SlotNo int slot) {
-        return false;
-    }
-
     // ---- snapshots
 
     /** Whether {@link #save} and {@link #load} are supported. Without them only random testing is possible. */

@@ -158,10 +158,26 @@ class PresetTest {
     }
 
     @Test
-    void aThemeIsAPhraseOfItsOwn() {
+    void eachPresetHasItsOwnDescription() {
         assertThat(Presets.ALL.stream().map(Preset::theme).toList())
                 .doesNotHaveDuplicates()
-                .allMatch(theme -> !theme.isBlank() && !theme.endsWith("."));
+                .noneMatch(String::isBlank);
+    }
+
+    /** Some bugs need three paths at once, such as THP, mremap and migration. */
+    @Test
+    void anyThreePathsShareAPreset() {
+        List<String> paths =
+                Stream.concat(Preset.MORE.stream(), Stream.of(Preset.STORAGE)).toList();
+        for (String a : paths) {
+            for (String b : paths) {
+                List<Preset> both =
+                        Presets.ALL.stream().filter(p -> p.isOn(a) && p.isOn(b)).toList();
+                assertThat(paths)
+                        .as("with %s and %s", a, b)
+                        .allMatch(c -> both.stream().anyMatch(p -> p.isOn(c)));
+            }
+        }
     }
 
     // ---- families

@@ -26,17 +26,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Most steps are valid. One in {@value #REJECTED_ONE_IN} (one in {@value #REJECTED_ONE_IN_RACES} in runs that
  * favour races) is a near miss that the specification rejects, to catch an implementation that accepts it.
- *
- * <p>{@link Assumptions} lists the biases; {@link GeneratorCoverage} measures the coverage.
  */
 public final class Generator {
     private static final int REJECTED_ONE_IN = 25;
     private static final int REJECTED_ONE_IN_RACES = 8;
     private static final int TRIES = 32;
     private static final int FIRST_ONE_IN = 4;
-
-    /** Long runs need fewer tries: rare operations occur anyway. */
-    private static final int TRIES_TAGGED = 8;
 
     private static final int MAX_KINDS = 100;
     private static final int ANYWHERE = Integer.MAX_VALUE;
@@ -46,7 +41,6 @@ public final class Generator {
     private static final int LONGEST = 250;
     private static final int STAYS_ONE_IN = 4;
     private static final int CORE_ONE_IN = 2;
-    private static final int UNTAGGED_ONE_IN = 4;
 
     private final List<OpKind> kinds = new ArrayList<>();
     private final List<Candidate[]> candidates = new ArrayList<>();
@@ -55,23 +49,12 @@ public final class Generator {
     private final List<long[]> subjects = new ArrayList<>();
 
     private final List<String> optional;
-    private final boolean tagged;
 
     /** An operation, with the attributes that a run's configuration filters on. */
-    private record Candidate(Op op, boolean fails, boolean untagged, int farthest, int subject) {}
+    private record Candidate(Op op, boolean fails, int farthest, int subject) {}
 
     /** Creates a generator for a preset. This enumerates all of its operations, so reuse the instance. */
     public Generator(Preset preset) {
-        this(preset, false);
-    }
-
-    /**
-     * Creates a generator for a preset.
-     *
-     * @param tagged whether to favour {@code PROT_MTE} VMAs and tag stores; meant for long runs
-     */
-    public Generator(Preset preset, boolean tagged) {
-        this.tagged = tagged;
         optional = preset.paths().equals(Preset.MORE)
                 ? Preset.MORE.stream().sorted().toList()
                 : List.of();
@@ -90,18 +73,16 @@ public final class Generator {
 
     private static Candidate candidate(OpKind kind, Op op) {
         boolean fails = false;
-        boolean untagged = false;
         int farthest = 0;
         for (OpKind.Arg arg : kind.args()) {
             Object value = arg.of(op);
             boolean busy = arg.name().equals("busy") && Boolean.TRUE.equals(value);
-            untagged |= arg.name().equals("mte") && Boolean.FALSE.equals(value);
             fails |= value == null || value == Op.Alloc.FAILS || busy;
             if (value instanceof Id id) {
                 farthest = Math.max(farthest, id.index());
             }
         }
-        return new Candidate(op, fails, untagged, farthest, RejectionScope.subject(kind, op));
+        return new Candidate(op, fails, farthest, RejectionScope.subject(kind, op));
     }
 
     /**
@@ -185,7 +166,6 @@ public final class Generator {
             int[] weights = new int[kinds.size()];
             for (int i = 0; i < weights.length; i++) {
                 int weight = races ? Weights.withRaces(kinds.get(i)) : Weights.of(kinds.get(i));
-                weight *= tagged && Weights.storesTags(kinds.get(i)) ? 2 : 1;
                 boolean without = off.contains(kinds.get(i).path());
                 if (races && everyPath && Weights.ends(kinds.get(i))) {
                     without |= stays.computeIfAbsent(kinds.get(i).path(), path -> random.nextInt(STAYS_ONE_IN) == 0);
@@ -237,7 +217,7 @@ public final class Generator {
             Candidate[] choices = candidates.get(kind);
             long left = subjects.get(kind)[Math.min(limit, FARTHEST + 1)];
             boolean tells = left != 0;
-            int tries = Math.min(tagged ? TRIES_TAGGED : TRIES, 2 * choices.length);
+            int tries = Math.min(TRIES, 2 * choices.length);
             for (int i = 0; i < tries && (!tells || left != 0); i++) {
                 Candidate c = any(choices);
                 if (suits(c, limit)) {
@@ -282,9 +262,7 @@ public final class Generator {
         }
 
         private boolean suits(Candidate c, int limit) {
-            return c.farthest() <= limit
-                    && (!c.fails() || random.nextInt(failsOneIn) == 0)
-                    && (!tagged || !c.untagged() || random.nextInt(UNTAGGED_ONE_IN) == 0);
+            return c.farthest() <= limit && (!c.fails() || random.nextInt(failsOneIn) == 0);
         }
 
         private int kind() {

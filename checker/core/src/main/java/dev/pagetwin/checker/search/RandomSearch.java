@@ -106,11 +106,6 @@ public final class RandomSearch {
         return generator.randomRun(seed(seed, run)).length();
     }
 
-    /** The step generator that a search with this seed uses for the given run. */
-    public static Generator.RandomRun randomRun(Generator generator, long seed, long run) {
-        return generator.randomRun(seed(seed, run));
-    }
-
     private @Nullable Found oneRun(long seed, long most) {
         Window window = Window.whole(preset.bounds());
         Twin twin = new Twin(window, design, compare, coverage, CompareInterval.TOUCHED);

@@ -7,7 +7,7 @@ import dev.pagetwin.spec.op.Operation;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Sampling weights for operations and rejections; see {@link Assumptions}. Destructive steps (exit, swapoff) are rare
+ * Sampling weights for operations and rejections. Destructive steps (exit, swapoff) are rare
  * and steps that finish in-progress work are common, so that pages complete the round trips that expose bugs.
  */
 final class Weights {
@@ -28,11 +28,6 @@ final class Weights {
             case MEMORY -> 1;
             case CALL, WORK -> Operation.DEFAULT;
         };
-    }
-
-    /** Whether the operation stores memory tags. */
-    static boolean storesTags(OpKind kind) {
-        return kind.args().stream().anyMatch(arg -> arg.name().equals("tag"));
     }
 
     /** The weight in a run that favours races by leaving calls unfinished. */

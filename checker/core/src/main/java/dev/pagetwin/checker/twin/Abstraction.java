@@ -75,7 +75,6 @@ final class Abstraction {
     private final byte[] tags;
     private final byte[] packed;
     private final HiddenState hiddenState;
-    private boolean narrow;
 
     Abstraction(KernelView view, Window window) {
         this.window = window;
@@ -195,22 +194,9 @@ final class Abstraction {
                 List.copyOf(leakedTags));
     }
 
-    /** Limits the search for leaked saved tags to the {@link Window}'s slots; a full scan of a large kernel is slow. */
-    void setNarrow(boolean value) {
-        narrow = value;
-    }
-
     private List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
-        if (!narrow) {
-            view.leakedTags(words -> leakedTags.add(window.words(words)));
-            return leakedTags;
-        }
-        for (int slot = 0; slot < window.bounds().slots(); slot++) {
-            if (view.hasLeakedTags(window.slotIn(slot))) {
-                leakedTags.add("saved tags of slot s" + slot + ", which is free");
-            }
-        }
+        view.leakedTags(words -> leakedTags.add(window.words(words)));
         return leakedTags;
     }
 

@@ -25,7 +25,6 @@ final class IncrementalComparison {
     private final boolean whole;
     private boolean unsettled;
 
-    @SuppressWarnings("nullness:method.invocation") // listen() uses only initialised fields
     IncrementalComparison(Kernel kernel, Window window, Abstraction abstraction) {
         this.window = window;
         this.abstraction = abstraction;
@@ -34,11 +33,6 @@ final class IncrementalComparison {
         this.mms = new boolean[window.bounds().mms()];
         // With contpte or managed tag storage, a write can affect PTEs or pages that were not written.
         this.whole = abstraction.folds() || !window.bounds().regions().isEmpty();
-        listen(kernel);
-    }
-
-    /** Starts tracking the kernel's writes. */
-    void listen(Kernel kernel) {
         kernel.setTouched(touched);
     }
 

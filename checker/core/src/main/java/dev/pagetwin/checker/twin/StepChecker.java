@@ -36,33 +36,15 @@ public final class StepChecker {
     private final List<HardwareEvent> events = new ArrayList<>();
     private final CompareInterval pace;
     private final @Nullable IncrementalComparison increment;
-    private final Ablation off;
 
     /** Compares fully after every step. Registers as the kernel's hardware event listener. */
     public StepChecker(Kernel kernel, Window window) {
         this(kernel, window, CompareInterval.WHOLE);
     }
 
-    /** Runs background load without recording its events. */
-    public void inBackground(Runnable background) {
-        kernel.setListener(null);
-        kernel.setTouched(null);
-        background.run();
-        kernel.setListener(listener(events, window));
-        if (increment != null) {
-            increment.listen(kernel);
-        }
-    }
-
     /** Compares fully only at the given interval. */
     public StepChecker(Kernel kernel, Window window, CompareInterval pace) {
-        this(kernel, window, pace, Ablation.NOTHING);
-    }
-
-    /** Also disables some checks; this affects only {@link #step}. */
-    public StepChecker(Kernel kernel, Window window, CompareInterval pace, Ablation off) {
         Binding.check();
-        this.off = off;
         this.kernel = kernel;
         this.window = window;
         this.pace = pace;
@@ -192,23 +174,21 @@ public final class StepChecker {
     public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
         events.clear();
         boolean states = compare == Compare.STATE && (increment == null || pace.isStates(step));
-        boolean inside = compare == Compare.STATE && pace.isKernel(step);
-        abstraction.setNarrow(increment != null && !pace.isKernel(step));
         List<Difference> differences = new ArrayList<>();
         try {
             if (states) {
-                differences.addAll(differences(OracleChecks.BETWEEN_STEPS, before, observe(before)));
+                differences.addAll(differences("between steps / ", before, observe(before)));
             }
             boolean rejected = spec.result() instanceof Result.Rejected;
-            Snapshot was = inside && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
+            Snapshot was = compare == Compare.STATE && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
             if (increment != null) {
                 increment.begin();
             }
-            Result answer = answer(op, spec);
+            Result answer = Abstraction.result(new Binding(op).ask(kernel, window));
             seeBlocks(before);
             boolean same = answer.equals(spec.result())
                     || answer.text().equals(spec.result().text());
-            if (!same && !off.has(OracleChecks.RESULTS)) {
+            if (!same) {
                 differences.add(new Difference("result", spec.result().text(), answer.text()));
             }
             if (compare == Compare.RESULTS) {
@@ -218,7 +198,7 @@ public final class StepChecker {
             }
             Observed after = after(before, spec.machine(), states || !differences.isEmpty(), differences);
             if (was != null && differences.isEmpty() && !was.equals(kernel.snapshot())) {
-                note(new Difference("internal state", "as before the rejection", "changed"), differences);
+                differences.add(new Difference("internal state", "as before the rejection", "changed"));
             }
             List<String> broken = broken(before, after);
             if (!differences.isEmpty()) {
@@ -227,30 +207,10 @@ public final class StepChecker {
             if (!broken.isEmpty()) {
                 return new Divergence(FailureClass.INVARIANT, (int) step, List.of(), List.copyOf(broken));
             }
-            if (inside && !off.has(OracleChecks.REPRESENTATION)) {
-                kernel.checkRep();
-            }
+            kernel.checkRep();
             return null;
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            return off.has(OracleChecks.CRASH) && !(e instanceof RepError) ? null : threw(e, step);
-        }
-    }
-
-    /** The implementation's result; the expected result if it throws while the crash check is disabled. */
-    private Result answer(Op op, Outcome spec) {
-        try {
-            return Abstraction.result(new Binding(op).ask(kernel, window));
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            if (off.has(OracleChecks.CRASH)) {
-                return spec.result();
-            }
-            throw e;
-        }
-    }
-
-    private void note(Difference difference, List<Difference> differences) {
-        if (off.keeps(difference)) {
-            differences.add(difference);
+            return threw(e, step);
         }
     }
 
@@ -263,7 +223,7 @@ public final class StepChecker {
         Observed after = observe(machine);
         differences.addAll(differences("", machine, after));
         if (outOfWindowWrite != null) {
-            note(outOfWindowWrite, differences);
+            differences.add(outOfWindowWrite);
         }
         return after;
     }
@@ -272,19 +232,15 @@ public final class StepChecker {
      * Runs one full comparison. The state must be unchanged since the last step.
      *
      * @param step the number of steps so far
-     * @param inside whether to also scan the implementation's internal state
      * @return the first divergence, or null
      */
-    public @Nullable Divergence whole(Machine spec, long step, boolean inside) {
-        abstraction.setNarrow(!inside);
+    public @Nullable Divergence whole(Machine spec, long step) {
         try {
             List<Difference> differences = differences("", spec, observe(spec));
             if (!differences.isEmpty()) {
                 return diverges(differences, List.of(), step);
             }
-            if (inside) {
-                kernel.checkRep();
-            }
+            kernel.checkRep();
             return null;
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             return threw(e, step);
@@ -384,14 +340,13 @@ public final class StepChecker {
         found.addAll(TreeDiff.between(derived, impl.accounting()));
         return found.stream()
                 .map(d -> new Difference(prefix + d.path(), d.spec(), d.impl()))
-                .filter(off::keeps)
                 .toList();
     }
 
     private List<String> broken(Machine before, Observed after) {
         List<String> broken = oracle.judge(after.machine(), after.accounting());
         broken.addAll(oracle.judge(before, events));
-        return off.kept(broken);
+        return broken;
     }
 
     private static Divergence diverges(List<Difference> differences, List<String> broken, long step) {

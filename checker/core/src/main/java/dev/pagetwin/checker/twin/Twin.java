@@ -38,29 +38,15 @@ public final class Twin {
 
     /** Boots both, and compares fully only at the given interval. */
     public Twin(Window window, Design design, Compare compare, Observer observer, CompareInterval pace) {
-        this(window, new StepChecker(window.enter(design), window, pace, Ablation.NOTHING), compare, observer);
+        this(window, window.enter(design), compare, observer, pace);
     }
 
     /** Uses a kernel already booted by {@link Window#enter}. */
     public Twin(Window window, Kernel kernel, Compare compare, Observer observer, CompareInterval pace) {
-        this(window, new StepChecker(kernel, window, pace), compare, observer);
-    }
-
-    private Twin(Window window, StepChecker other, Compare compare, Observer observer) {
         this.compare = compare;
         this.observer = observer;
         this.machine = Machine.boot(window.bounds());
-        this.other = other;
-    }
-
-    /** Boots specification and implementation with some oracle checks disabled. */
-    public static Twin without(Ablation off, Bounds bounds, Design design) {
-        Window window = Window.whole(bounds);
-        return new Twin(
-                window,
-                new StepChecker(window.enter(design), window, CompareInterval.WHOLE, off),
-                Compare.STATE,
-                Observer.NONE);
+        this.other = new StepChecker(kernel, window, pace);
     }
 
     /** Runs the operations until the first divergence. */
@@ -141,13 +127,7 @@ public final class Twin {
      * because a replay would not reproduce the finding.
      */
     public @Nullable Divergence whole() {
-        return compare == Compare.RESULTS ? null : other.whole(machine, steps, true);
-    }
-
-    /** Runs background load outside the {@link Window}. Returns any divergence that it causes inside, or null. */
-    public @Nullable Divergence inBackground(Runnable background) {
-        other.inBackground(background);
-        return other.whole(machine, steps, false);
+        return compare == Compare.RESULTS ? null : other.whole(machine, steps);
     }
 
     /** Runs one step on specification and implementation. Returns the divergence, which ends the run, or null. */

@@ -6,18 +6,7 @@ import dev.pagetwin.checker.cli.Main;
 /** The entry point of {@code pagetwin-dev}: pagetwin with the commands that test and measure pagetwin itself. */
 public final class DevMain {
     static final Commands COMMANDS = Commands.USER.with(
-            "pagetwin-dev",
-            HuntCommand.class,
-            OracleCommand.class,
-            BlindSpotsCommand.class,
-            TagsCommand.class,
-            LargeCommand.class,
-            InjectCommand.class,
-            SwitchesCommand.class,
-            CollectCommand.class,
-            CoverageCommand.class,
-            SourcesCommand.class,
-            ManCommand.class);
+            "pagetwin-dev", HuntCommand.class, TagsCommand.class, InjectCommand.class, ManCommand.class);
 
     private DevMain() {}
 

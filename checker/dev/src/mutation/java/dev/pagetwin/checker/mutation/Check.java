@@ -11,14 +11,10 @@ import dev.pagetwin.checker.design.Mte2020Design;
 import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.design.StoreDesign;
 import dev.pagetwin.checker.engine.Options;
-import dev.pagetwin.checker.large.KernelSize;
-import dev.pagetwin.checker.large.LargeSearch;
 import dev.pagetwin.checker.search.Generator;
-import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.pair.Exploration;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
 import dev.pagetwin.checker.search.pair.Question;
-import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.twin.Binding;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.CompareInterval;
@@ -28,11 +24,15 @@ import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.twin.StepChecker;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.checker.twin.Window;
+import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.bulk.TagPattern;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
@@ -69,7 +69,9 @@ interface Check {
     /** Tag stores whose behaviour differs only with thousands of swapped-out pages. */
     List<Design> LARGE = List.of(Reference.MTE, StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
-    Killer run() throws IOException, InterruptedException;
+    int LARGE_PAGES = 4096;
+
+    Killer run() throws IOException;
 
     /** All checks, cheapest first: replay, random tests (large models last), then exhaustive search. */
     static List<List<Check>> all() throws IOException, CexException {
@@ -180,16 +182,26 @@ interface Check {
         return judge.isConsistent(machine);
     }
 
-    private static Killer large(Design design) throws InterruptedException {
-        KernelSize size = new KernelSize(KernelSize.MIN, KernelSize.MIN / 4, 4 << 10);
-        Preset real = Objects.requireNonNull(Presets.named("real"));
-        Bounds bounds = real.bounds().withGranules(size.granules());
-        Preset own = real.withBounds(bounds.withProfile(design.profile(bounds.profile())));
-        LargeSearch.Plan plan = new LargeSearch.Plan(own, size, true, STATES, STATES, 1, 100, STATES);
-        Divergence divergence = new LargeSearch(plan, design, 0)
-                .run(1, Progress.NONE, Stop.NEVER)
-                .divergence();
-        return divergence == null ? Killer.NONE : Killer.LOCKSTEP;
+    /** Swaps thousands of tagged pages out and into other frames, and compares their tags. */
+    private static Killer large(Design design) {
+        Bounds real = Objects.requireNonNull(Presets.named("real")).bounds();
+        Bounds bounds = real.withProfile(design.profile(real.profile()));
+        Geometry geometry = new Geometry(1, LARGE_PAGES, 2 * LARGE_PAGES, LARGE_PAGES, bounds.granules());
+        Kernel kernel = design.boot(new Window(bounds, geometry, 0, 0, 0, 0, 0, 0));
+        // The length of a run of equal tags varies by page.
+        TagPattern tags = (page, granule) -> (page + granule / (1 + page % bounds.granules())) & 15;
+        boolean agrees = kernel.mmap.mmap(0, 0, LARGE_PAGES, Prot.RW, true) == ResultCode.OK
+                && kernel.bulk().populate(0, 0, LARGE_PAGES, 0, 1) == ResultCode.OK
+                && kernel.bulk().setTags(0, 0, LARGE_PAGES, tags) == ResultCode.OK
+                && kernel.bulk().swapOut(0, 0, LARGE_PAGES, 0) == ResultCode.OK
+                && kernel.bulk().swapIn(0, 0, LARGE_PAGES, LARGE_PAGES) == ResultCode.OK;
+        for (int page = 0; page < LARGE_PAGES && agrees; page++) {
+            for (int granule = 0; granule < bounds.granules(); granule++) {
+                agrees &= kernel.ldg.ldg(0, page, granule) == ResultCode.value(tags.tag(page, granule));
+            }
+        }
+        kernel.checkRep();
+        return agrees ? Killer.NONE : Killer.LOCKSTEP;
     }
 
     private static Killer search(Preset preset) throws IOException {

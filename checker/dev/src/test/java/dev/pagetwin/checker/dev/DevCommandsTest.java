@@ -58,14 +58,6 @@ class DevCommandsTest {
                     hunt BUG --out /dev/null/out | /dev/null is not a directory
                     hunt BUG --seeds 1 --steps 1 --shards 2 | --shards
                     hunt --all --steps 5 --engine spark | found no such engine on the class path
-                    large --memory 8m | --memory: found 8m, expected 16m to 64g
-                    large --memory 128g | --memory: found 131072m, expected 16m to 64g
-                    large --memory 64m --swap 1g | --swap: found 1024m, expected a 64th of the memory to as much
-                    large --page 3k | --page 3k: unknown, expected 4k, 16k or 64k
-                    large --memory x | 'x' is not a size (expected a number and m or g, such as 500m or 4g)
-                    blindspots --steps 1 --depth 2 | --depth
-                    oracle --list --bug BUG | --bug
-                    sources TEMP | found none of mteswap.c
                     """)
     void badInputGetsOneLine(String line, String message) {
         Ran ran = Dev.run(words(line));
@@ -74,10 +66,11 @@ class DevCommandsTest {
         assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"blindspots --steps 5000", "hunt BUG --steps 50000"})
-    void outputFitsATerminal(String line) {
-        assertThat(Dev.run(words(line)).out().lines()).isNotEmpty().allMatch(text -> text.length() <= Wrap.WIDTH);
+    @Test
+    void outputFitsATerminal() {
+        assertThat(Dev.run("hunt", BUG, "--steps", 50_000).out().lines())
+                .isNotEmpty()
+                .allMatch(text -> text.length() <= Wrap.WIDTH);
     }
 
     @Test
@@ -104,8 +97,7 @@ class DevCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {"large --memory 16m --steps 1000000", "hunt --all --seeds 2", "tags --pages 100 --rounds 1"})
+    @ValueSource(strings = {"hunt --all --seeds 2", "tags --pages 100 --rounds 1"})
     void interruptedCommandIsInconclusive(String line) {
         assertThat(Ran.by(DevMain.COMMANDS, true, words(line)).code()).isEqualTo(ExitCode.INCONCLUSIVE);
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.TestFactory;
 /** Incremental comparison finds the same failures as full comparison, at the same step. */
 class IncrementalComparisonTest {
     private static final int STEPS = Integer.getInteger("pagetwin.increment.steps", 400);
-    private static final CompareInterval SELDOM = new CompareInterval(Integer.MAX_VALUE, 1);
+    private static final CompareInterval SELDOM = new CompareInterval(Integer.MAX_VALUE);
     private static final Map<String, Generator> GENERATORS = new ConcurrentHashMap<>();
 
     private static Counterexample read(SeededBug bug) throws IOException, CexException {

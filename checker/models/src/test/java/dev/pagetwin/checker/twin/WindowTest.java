@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.search.Generator;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.Store;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.ZeroPage;
@@ -19,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The reference passes regardless of the kernel's size and the window's position in it. */
 class WindowTest {
@@ -56,6 +61,34 @@ class WindowTest {
     void theZeroPageIsNotTheFirstFrame() {
         Preset small = Objects.requireNonNull(Presets.named("small-mix"));
         writesToTheZeroPage(Window.whole(small.bounds().withCont(2)));
+    }
+
+    @Test
+    void reportsAWriteOutsideTheWindow() {
+        Window window =
+                ROOM.window(Objects.requireNonNull(Presets.named("tiny-swap")).bounds(), 1);
+        assertThat(window.frame()).isPositive();
+        Paths stray = Paths.REFERENCE.with(Store.class, core -> new Store(core) {
+            @Override
+            public long store(int mm, int va, int data) {
+                k.frames.setData(0, k.frames.data(0));
+                return super.store(mm, va, data);
+            }
+        });
+        Design design = new Reference("stray-store", Reference::hooks, stray);
+        Twin twin = new Twin(window, design, Compare.STATE, Observer.NONE, CompareInterval.TOUCHED);
+        Divergence found = twin.step(new dev.pagetwin.spec.op.Store(MmId.of(0), Va.of(0), 1));
+        assertThat(Objects.requireNonNull(found).differences())
+                .containsExactly(new Difference("the background", "unchanged", "frame 0 was written to"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"real, 256", "real, 1024", "medium, 256"})
+    void theReferenceAgreesWithRealPageSizes(String name, int granules) {
+        Preset named = Objects.requireNonNull(Presets.named(name));
+        Preset preset = named.withBounds(named.bounds().withGranules(granules));
+        Generator generator = new Generator(preset);
+        IntStream.range(0, 15).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
     }
 
     private static void writesToTheZeroPage(Window window) {

@@ -147,8 +147,7 @@ class StoreInC extends Mte {
         }
     }
 
-    @Override
-    public boolean hasLeakedTags(@SlotNo int slot) {
+    private boolean hasLeakedTags(@SlotNo int slot) {
         return env().slotFree(slot) && savedTags(slot) != null;
     }
 

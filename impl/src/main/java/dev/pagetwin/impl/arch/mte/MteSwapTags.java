@@ -196,8 +196,7 @@ public class MteSwapTags extends Mte {
         }
     }
 
-    @Override
-    public boolean hasLeakedTags(@SlotNo int slot) {
+    private boolean hasLeakedTags(@SlotNo int slot) {
         return env().slotFree(slot) && savedTags(slot) != null;
     }
 

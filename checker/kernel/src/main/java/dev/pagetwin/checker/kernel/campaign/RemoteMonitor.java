@@ -16,7 +16,7 @@ final class RemoteMonitor implements Search.Monitor {
 
     private final Cluster.Callback driver;
     private final int session;
-    private Status status = new Status(false, false, true);
+    private Status status = new Status(false, false);
     private long nextPoll = System.nanoTime();
     private long spent;
 
@@ -28,7 +28,7 @@ final class RemoteMonitor implements Search.Monitor {
             @Nullable Finding discarded,
             @Nullable Bug found) {}
 
-    private record Status(boolean requested, boolean enough, boolean shrinks) {}
+    private record Status(boolean requested, boolean enough) {}
 
     /** The driver's end, for all sessions of a round. */
     static final class Receiver implements UnaryOperator<String> {
@@ -54,7 +54,7 @@ final class RemoteMonitor implements Search.Monitor {
             if (report.found != null) {
                 monitor.found(report.found);
             }
-            return Codec.encode(new Status(monitor.requested(), monitor.enough(), monitor.shrinks()));
+            return Codec.encode(new Status(monitor.requested(), monitor.enough()));
         }
     }
 
@@ -88,11 +88,6 @@ final class RemoteMonitor implements Search.Monitor {
     @Override
     public boolean enough() {
         return status().enough();
-    }
-
-    @Override
-    public boolean shrinks() {
-        return status().shrinks();
     }
 
     @Override

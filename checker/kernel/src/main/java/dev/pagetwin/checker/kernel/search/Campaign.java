@@ -11,21 +11,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param baseline the signatures of known bugs. With a base kernel they excuse no failure that repeats.
  * @param base the kernel without the patch under test, or null: a failure that it has too is known
- * @param guided false only to measure what the corpus is worth
  */
 public record Campaign(
         VmConfig vm,
         Capabilities kernel,
         long seed,
         List<Signature> baseline,
-        @Nullable VmConfig base,
-        boolean guided) {
+        @Nullable VmConfig base) {
     public Campaign withSeed(long seed) {
-        return new Campaign(vm, kernel, seed, baseline, base, guided);
+        return new Campaign(vm, kernel, seed, baseline, base);
     }
 
     /** The same campaign with another machine's copies of the guests. */
     public Campaign on(VmConfig vm, @Nullable VmConfig base) {
-        return new Campaign(vm, kernel, seed, baseline, base, guided);
+        return new Campaign(vm, kernel, seed, baseline, base);
     }
 }

@@ -66,11 +66,11 @@ final class Programs {
     }
 
     /** Tests a few programs on this many CPUs, with or without {@link Arg#KMEM}. */
-    void next(int cpus, boolean kmem, boolean guided) {
+    void next(int cpus, boolean kmem) {
         this.cpus = cpus;
         this.kmem = kmem;
         long before = cost;
-        if (guided && credit > 0 && useCorpus()) {
+        if (credit > 0 && useCorpus()) {
             credit -= cost - before;
             return;
         }
@@ -78,9 +78,7 @@ final class Programs {
         Call setup = adapted(setups.next());
         int length = Math.max(setup.get(Arg.ORDER), setup.get(Arg.HUGETLB)) >= 7 ? CALLS_ON_HUGE_PAGES : CALLS;
         Generator generator = new Generator(kernel, dice, new Program(setup, List.of()), races);
-        if (guided) {
-            guide.promising(setup).forEach(generator::favour);
-        }
+        guide.promising(setup).forEach(generator::favour);
         stress(generator.extend(length).finish(), 0, races);
         credit += (cost - before) * (guide.reachesPatch() ? 4 : guide.urgent() ? 2 : 1) / 2;
     }

@@ -74,8 +74,7 @@ public final class Session implements Programs.Tester {
                 session.search(
                         new Programs(kernel, new Dice(campaign.seed() * 1_000_003 + task.number()), guide, session),
                         task,
-                        kernel.has(Feature.TWO_CPUS) ? 2 : 1,
-                        campaign.guided());
+                        kernel.has(Feature.TWO_CPUS) ? 2 : 1);
             } catch (GuestException e) {
                 errors.add(String.valueOf(e.getMessage()));
             }
@@ -88,11 +87,11 @@ public final class Session implements Programs.Tester {
      * A second CPU slows the guest and hides its page tables, and objects that are charged to a cgroup move to slab
      * caches that are not counted. So only the last part has these.
      */
-    private void search(Programs programs, Search.Task task, int maxCpus, boolean guided) {
+    private void search(Programs programs, Search.Task task, int maxCpus) {
         for (boolean last : List.of(false, true)) {
             long end = last ? task.calls() : task.calls() * 4 / 5;
             while (statistics.get(Statistics.SPENT) < end && !monitor.enough()) {
-                programs.next(last ? maxCpus : 1, last, guided);
+                programs.next(last ? maxCpus : 1, last);
             }
             endBatch();
         }

@@ -20,14 +20,6 @@ public final class Bugs {
 
     /** Follows the work on failures. */
     public interface Listener {
-        /** Whether failures are shrunk. A benchmark of the search has no use for that. */
-        default boolean shrinks() {
-            return true;
-        }
-
-        /** A program has failed, and not as a known bug does. Nothing has confirmed it yet. */
-        default void hit(Finding raw) {}
-
         /** Saves a failure before it is shrunk, and returns the action that discards it if it is nothing new. */
         default Runnable save(Finding finding) {
             return () -> {};
@@ -103,7 +95,6 @@ public final class Bugs {
             // Its program is not shrunk, so its traits mean nothing.
             return merged(new Bug(Signature.of(raw.failure()), known, 1));
         }
-        listener.hit(raw);
         List<Bug> alike = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
                 .toList();
@@ -112,7 +103,7 @@ public final class Bugs {
             return seenAgain(alike.get(0));
         }
         Runnable discard = listener.save(raw);
-        Judgement judgement = listener.during(() -> judge.judge(raw, listener.shrinks()));
+        Judgement judgement = listener.during(() -> judge.judge(raw, true));
         Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));
         if (bug.known() || bug.count() > 1) {
             discard.run();

@@ -87,7 +87,7 @@ class JournalTest {
                 doing -> {},
                 Stop.NEVER);
         campaign = new Campaign(
-                setup.withoutSandbox().prepare(List.of("6.12"), null).vm(), FEATURES, 1, List.of(), null, true);
+                setup.withoutSandbox().prepare(List.of("6.12"), null).vm(), FEATURES, 1, List.of(), null);
     }
 
     private List<Path> files() throws IOException {

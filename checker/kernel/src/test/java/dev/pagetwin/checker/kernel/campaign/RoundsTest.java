@@ -116,11 +116,6 @@ class RoundsTest {
         }
 
         @Override
-        public boolean shrinks() {
-            return false;
-        }
-
-        @Override
         public void advance(long calls) {
             spent += calls;
         }
@@ -209,8 +204,7 @@ class RoundsTest {
                 new Capabilities("6.12", 4096, Map.of(Feature.BRD, "absent"), false),
                 1,
                 List.of(),
-                null,
-                true);
+                null);
         file = new CheckpointFile(temp, campaign);
     }
 

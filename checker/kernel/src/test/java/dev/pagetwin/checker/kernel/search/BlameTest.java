@@ -174,7 +174,7 @@ class BlameTest {
     /** {@code base} may be null. */
     private static Search.Result session(String patched, String base, int seed, int calls, Predicate<Bug> last) {
         Search.Result result = Session.run(
-                new Campaign(UNUSED, FEATURES, seed, List.of(), null, true),
+                new Campaign(UNUSED, FEATURES, seed, List.of(), null),
                 FakeKernel.parse(patched),
                 base == null ? null : FakeKernel.parse(base),
                 Search.Result.initial(List.of()).task(1, 2, calls),

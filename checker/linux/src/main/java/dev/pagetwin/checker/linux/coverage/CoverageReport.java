@@ -121,7 +121,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     /** The lcov record of one file. */
-    public static String lcov(String path, IntStream lines, IntPredicate ran) {
+    private static String lcov(String path, IntStream lines, IntPredicate ran) {
         return lines.mapToObj(line -> "DA:" + line + (ran.test(line) ? ",1\n" : ",0\n"))
                 .collect(Collectors.joining("", "SF:" + path + "\n", "end_of_record\n"));
     }

@@ -101,13 +101,6 @@ public final class LineTable {
         return lines;
     }
 
-    /** The numbers of the lines that ran. One inlined copy is enough. */
-    public BitSet ran(String path, BitSet instructions) {
-        BitSet lines = new BitSet();
-        Arrays.stream(rows(path)).filter(row -> instructions.get((int) row)).forEach(row -> lines.set(line(row)));
-        return lines;
-    }
-
     /** The instructions of the lines from {@code first} to {@code last}, inclusive. */
     public Set<Integer> instructions(String path, int first, int last) {
         long[] rows = rows(path);

@@ -152,7 +152,7 @@ final class KernelRun {
             if (summary.testable(kernel)) {
                 summary.unmonitored(target.vm());
                 Campaign campaign = new Campaign(
-                        target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base(), true);
+                        target.vm(), kernel, context.seed(), baseline(target, context, summary), target.base());
                 run = new KernelRun(target, context, runner, base, campaign, summary);
                 command.accept(run);
                 summary.known(run.reported);

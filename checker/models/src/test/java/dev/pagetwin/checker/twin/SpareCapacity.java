@@ -16,10 +16,10 @@ import java.util.SplittableRandom;
  * @param slots extra slots per swap device
  * @param offsets extra shmem pages below the window, if there is a shmem file
  */
-public record SpareCapacity(int mms, int vas, int frames, int devices, int slots, int offsets) {
+record SpareCapacity(int mms, int vas, int frames, int devices, int slots, int offsets) {
 
     /** A window of this size, placed by the seed. */
-    public Window window(Bounds b, long seed) {
+    Window window(Bounds b, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         int folio = 1 << b.order();
         int step = frameStep(b);
