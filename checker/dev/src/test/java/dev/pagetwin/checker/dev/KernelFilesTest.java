@@ -2,61 +2,85 @@ package dev.pagetwin.checker.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.SourceTrees;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.search.Hunt;
+import dev.pagetwin.checker.search.Limit;
+import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.search.RandomSearch;
+import dev.pagetwin.checker.search.pair.PairModelSource;
+import dev.pagetwin.checker.source.SourceDesign;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.twin.Compare;
+import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.wasm.NeedsClang;
+import dev.pagetwin.checker.wasm.SourceException;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code check --source} on Debian's kernel sources, which it fetches: mvn -Pkernel. */
+/** Runs random tests on Debian's kernel sources, fetched unless cached: mvn -Pkernel. */
 @NeedsClang
 @EnabledIfSystemProperty(named = "pagetwin.kernel", matches = "true")
 class KernelFilesTest {
-    @TempDir
-    private Path temp;
+    private Path tree;
 
     private void fetch(String version) {
         String cache = System.getProperty("pagetwin.kernel.cache", "");
-        new SourceTrees(
+        tree = new SourceTrees(
                         cache.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(cache)),
                         new Mirror(null, Mirror.KEYRING, true),
                         line -> {})
-                .unpack(version, temp.resolve("linux"));
+                .tree(version);
     }
 
-    private String check(int exitCode, String... files) {
-        List<Object> arguments =
-                new ArrayList<>(List.of("check", "--steps", 100_000, "--seed", 0, "--out", temp.resolve("found")));
-        for (String file : files) {
-            arguments.addAll(List.of("--source", temp.resolve("linux/arch").resolve(file)));
+    /** The summary of the first failure after shrinking, or PASS. */
+    private String check(String... files) throws SourceException {
+        return check(any -> true, files);
+    }
+
+    private String check(Predicate<RandomSearch.Found> wanted, String... files) throws SourceException {
+        List<Path> sources = Stream.of(files).map(tree.resolve("arch")::resolve).toList();
+        SourceDesign design = SourceDesign.of(new SourceDesign.Request(sources, tree, null));
+        List<Preset> presets = Presets.ALL.stream()
+                .filter(preset -> design.isExercised(preset.bounds()))
+                .map(preset -> PairModelSource.fitting(preset, design))
+                .toList();
+        assertThat(presets).isNotEmpty();
+        for (Preset preset : presets) {
+            RandomSearch search = new RandomSearch(preset, design, Compare.STATE);
+            RandomSearch.Found found = search.run(0, Limit.ofSteps(100_000 / presets.size()), Progress.NONE, wanted);
+            if (found != null) {
+                return new Hunt(0, Stop.NEVER)
+                        .design(design, preset, found, search.coverage().steps())
+                        .divergence()
+                        .summary();
+            }
         }
-        Ran ran = Ran.of(arguments.toArray());
-        assertThat(ran.code()).as(ran.out() + ran.err()).isEqualTo(exitCode);
-        return ran.words();
+        return "PASS";
     }
 
     @Test
-    void flagIsSetBeforeTagsIn61() {
+    void flagIsSetBeforeTagsIn61() throws SourceException {
         fetch("6.1");
-        assertThat(check(ExitCode.FAIL, "arm64/mm/mteswap.c")).contains("violates at step 11", "FlagAfterTags");
-        assertThat(temp.resolve("found")).isDirectoryContaining("glob:**.cex");
-        check(ExitCode.PASS, "arm64/mm/copypage.c");
+        assertThat(check("arm64/mm/mteswap.c")).startsWith("violates at step 11 (breaks FlagAfterTags)");
+        assertThat(check("arm64/mm/copypage.c")).isEqualTo("PASS");
     }
 
     @Test
-    void in612OnlyTheStoreOfSparcIsWrong() {
+    void in612OnlyTheStoreOfSparcIsWrong() throws SourceException {
         fetch("6.12");
-        check(ExitCode.PASS, "arm64/mm/mteswap.c");
-        check(ExitCode.PASS, "arm64/kernel/mte.c", "arm64/mm/mteswap.c");
-        check(ExitCode.PASS, "arm64/mm/copypage.c");
-        check(ExitCode.PASS, "arm64/mm/contpte.c");
-        assertThat(check(ExitCode.FAIL, "sparc/kernel/adi_64.c")).containsPattern("crashes at step 9: .* is lost");
+        assertThat(check("arm64/mm/mteswap.c")).isEqualTo("PASS");
+        assertThat(check("arm64/kernel/mte.c", "arm64/mm/mteswap.c")).isEqualTo("PASS");
+        assertThat(check("arm64/mm/copypage.c")).isEqualTo("PASS");
+        assertThat(check("arm64/mm/contpte.c")).isEqualTo("PASS");
+        assertThat(check(run -> run.divergence().failure() == FailureClass.CRASH, "sparc/kernel/adi_64.c"))
+                .containsPattern("crashes at step 9: .* is leaked");
     }
 }

@@ -3,8 +3,10 @@ package dev.pagetwin.checker.kernel.fetch;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -13,6 +15,14 @@ import java.util.regex.Pattern;
 public final class SourceTrees {
     private static final Pattern PACKAGE = Pattern.compile("linux-source-\\d.*");
     private static final Duration LIMIT = Duration.ofMinutes(15);
+    private static final List<String> KEPT = List.of(
+            "arch/arm64/mm",
+            "arch/arm64/kernel",
+            "arch/arm64/include",
+            "arch/sparc/kernel",
+            "arch/sparc/include",
+            "include/asm-generic",
+            "include/linux");
 
     private final KernelCache cache;
     private final Mirror mirror;
@@ -25,8 +35,23 @@ public final class SourceTrees {
         this.say = say;
     }
 
+    /** The tag and page table sources of a version such as {@code 6.12} or {@code newest}, fetched unless cached. */
+    public Path tree(String version) {
+        Path tree = cache.root()
+                .resolve("sources")
+                .resolve(KernelVersion.of(version).version());
+        if (!Files.isDirectory(tree)) {
+            fetch(version, KEPT, tree);
+        }
+        return tree;
+    }
+
     /** Unpacks a whole tree as a new directory, and returns the version of its package. */
     public String unpack(String version, Path tree) {
+        return fetch(version, List.of(""), tree);
+    }
+
+    private String fetch(String version, List<String> directories, Path tree) {
         Apt.check(mirror);
         String[] found = new String[1];
         Directories.beside(cache.root().resolve("sources/.scratch"), work -> {
@@ -39,16 +64,17 @@ public final class SourceTrees {
             Apt.Wanted one = offer.offered();
             Apt.unpack(offer.apt().download(List.of(one), work), work.resolve("root"), work);
             say.accept("unpacking " + one.name());
-            Directories.whole(tree, to -> extract(work, one.name(), to));
+            Directories.whole(tree, to -> extract(work, one.name(), directories, to));
             found[0] = one.version();
         });
         return found[0];
     }
 
-    private void extract(Path work, String name, Path to) {
+    private void extract(Path work, String name, List<String> directories, Path to) {
         Path archive = work.resolve("root/usr/src").resolve(name + ".tar.xz");
-        List<String> command = List.of(
-                "tar", "--strip-components=1", "-I", cache.xz().toString(), "-xf", archive.toString(), name + "/");
+        List<String> command = new ArrayList<>(
+                List.of("tar", "--strip-components=1", "-I", cache.xz().toString(), "-xf", archive.toString()));
+        directories.forEach(directory -> command.add(name + "/" + directory));
         Subprocess.Result result = new Subprocess(command).in(to).run(work, LIMIT);
         if (!result.succeeded()) {
             throw new SetupException(archive + ": cannot be unpacked, " + result.errorLine());
