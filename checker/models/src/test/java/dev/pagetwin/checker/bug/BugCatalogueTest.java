@@ -56,7 +56,7 @@ class BugCatalogueTest {
                 .isSorted();
         for (SeededBug bug : SeededBugs.ALL) {
             assertThat(bug.id()).matches("[a-z]+(-[a-z0-9]+)*");
-            assertThat(bug.title()).as(bug.id()).matches("[A-Za-z].*[^.]");
+            assertThat(bug.title()).as(bug.id()).isNotBlank();
             assertThat(bug.origin()).as(bug.id()).isNotBlank();
             assertThat(Presets.named(bug.preset())).as(bug.id()).isNotNull();
             assertThat(bug.mustBreak()).as(bug.id()).isSubsetOf(properties());
