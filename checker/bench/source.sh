@@ -1,12 +1,13 @@
 #!/bin/bash
-# source.sh [TREE [ROUNDS]]: what it costs that a design is the kernel's own C, beside the same design in Java.
-#   TREE: a kernel's. Without: Linux 6.12's, which `pagetwin-dev sources 6.12` has put into the cache.
+# source.sh TREE [ROUNDS]: what it costs that a design is the kernel's own C, beside the same design in Java.
+#   TREE: Linux 6.12, as from `pagetwin setup --tree`.
 #   ROUNDS: how often each is run, by turns. Without: 3. The median counts.
 #   PAGETWIN: the program. Without: checker/pagetwin.
 # CPU seconds of whole processes, so that starting and compiling count for the C. Last, the time from nothing to a verdict.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
-tree=${1:-${PAGETWIN_KERNEL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/pagetwin/kernel}/sources/6.12}
+(($# > 0)) || { echo "source.sh: found no argument, expected TREE [ROUNDS]" >&2; exit 2; }
+tree=$1
 rounds=${2:-3}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
