@@ -6,7 +6,8 @@ set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download {gcc,cpp}-12-aarch64-linux-gnu=12.2.0-14cross1 binutils-aarch64-linux-gnu=2.40-2
 for package in *.deb; do dpkg -x "$package" .; done
-export LD_LIBRARY_PATH=$dir/usr/lib/$(uname -m)-linux-gnu
+LD_LIBRARY_PATH=$dir/usr/lib/$(uname -m)-linux-gnu
+export LD_LIBRARY_PATH
 
 printf '#!/bin/sh\necho "${1##*/}" >>seen\nexec "$@"\n' >wrapper
 chmod +x wrapper

@@ -25,7 +25,7 @@ dpkg-deb -f linux-kbuild-6.1_*.deb Version
     checksum 'struct __attribute__((packed)) page { int count; char flag; };'
 } | tee out.txt
 # The checksums of the first two lines are the same, and those of the last two.
-sums=($(cut -d' ' -f3 out.txt))
+mapfile -t sums < <(cut -d' ' -f3 out.txt)
 test "${#sums[@]}" = 5
 test "${sums[0]}" = "${sums[1]}"
 test "${sums[0]}" != "${sums[2]}"

@@ -33,7 +33,7 @@ run() {
         execute --details=none -c "$1" > log 2>&1 || true
     awk '/^tries = / { tries = $3 } /^seed = / { seed = $3 } END { print tries " tries, seed " seed }' log
 }
-ls lib | grep jqwik-engine
+(cd lib && ls jqwik-engine*)
 first=$(run Rare) again=$(run Rare); run Other; last=$(run Rare)
 echo "Rare fails: $first"
 echo "once more: $again"                # 1 tries, the same seed

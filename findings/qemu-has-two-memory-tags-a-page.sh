@@ -8,6 +8,7 @@ set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 version=1:7.2+dfsg-7+deb12u18+b3
 libraries=$(apt-get -s --no-install-recommends install qemu-system-arm=$version | awk '/^Inst lib/ { print $2 }')
+# shellcheck disable=SC2086 # one word for each library
 apt-get -qq -o APT::Sandbox::User=root download \
     qemu-system-arm=$version qemu-system-data=1:7.2+dfsg-7+deb12u18 binutils-aarch64-linux-gnu=2.40-2 $libraries
 for deb in *.deb; do dpkg -x "$deb" .; done

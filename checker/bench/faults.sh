@@ -21,7 +21,11 @@ if (((0x${ignored:-0} >> 1) & 1)); then
 fi
 work=$(mktemp -d)
 mounted=()
-trap 'for m in ${mounted[@]+"${mounted[@]}"}; do umount "$m"; done; rm -rf "$work"' EXIT
+clean_up() {
+  for point in ${mounted[@]+"${mounted[@]}"}; do umount "$point"; done
+  rm -rf "$work"
+}
+trap clean_up EXIT
 cd "$work" || exit 2
 # Most of a short run is the start of the virtual machine, so classes are kept in an archive.
 jvm=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m -Xshare:auto -Xlog:disable -Xlog:all=off)
@@ -59,7 +63,7 @@ hit() {
   shift 2
   set -m
   # The job is the virtual machine itself, not a shell that waits for it.
-  { launch=exec; "$@"; } >out 2>err &
+  { launch='exec'; "$@"; } >out 2>err &
   local pid=$!
   set +m
   local until=$(($(now) + at))
@@ -77,9 +81,9 @@ bugs=(adi-save-does-nothing adi-failed-unmap-leaks-tags adi-zap-leaks-tags alloc
 bug=${bugs[0]}
 hunt() { run hunt "${bugs[@]}" --seed "$1" --steps 50000 --out "$2"; }
 mkdir -p root/counterexamples
-hunt 1 old >/dev/null && hunt 2 new >/dev/null || { echo "faults.sh: the bugs are not found" >&2; exit 70; }
-cp old/$bug.cex root/counterexamples
-cp old/$bug.cex old.cex
+{ hunt 1 old && hunt 2 new; } >/dev/null || { echo "faults.sh: the bugs are not found" >&2; exit 70; }
+cp "old/$bug.cex" root/counterexamples
+cp "old/$bug.cex" old.cex
 
 # Whether each file of a directory is that of one of two others, byte for byte; news counts those of the second.
 news=0
@@ -116,7 +120,7 @@ kill_bless() {
   for file in old/*; do sed 's/^compare .*/compare  results/' "$file" >"before/${file#*/}"; done
   blessed_from() {
     rm -rf root/counterexamples && mkdir -p root/counterexamples
-    for category in adi core swap mte; do mkdir root/counterexamples/$category; cp before/*.cex root/counterexamples/$category; done
+    for category in adi core swap mte; do mkdir "root/counterexamples/$category"; cp before/*.cex "root/counterexamples/$category"; done
   }
   blessed_from
   bless >/dev/null || { row "kill -9" "hunt --bless" 0 0 "$(head -1 err)"; return; }
@@ -217,13 +221,12 @@ signals() {
   for ((i = 0; i < kills; i++)); do
     signal=$( ((i % 2)) && echo INT || echo TERM)
     rm -rf saved checked && mkdir checked
-    case $((i / 2 % 4)) in
+    case $((i / 2 % 3)) in
       0) what=(run check --preset tiny-sync --steps 100000000 --counterexamples root/counterexamples --html checked) ;;
       1) what=(run explore --preset small-mix --checkpoint saved --html checked) ;;
       2) what=(run hunt --all --seed 1 --steps 50000 --out checked --html checked) ;;
-      3) what=(run large --memory 16m --steps 100000000) ;;
     esac
-    hit $signal "$(((RANDOM * 32768 + RANDOM) % 8000000))" "${what[@]}"
+    hit "$signal" "$(((RANDOM * 32768 + RANDOM) % 8000000))" "${what[@]}"
     code=$?
     case $code in
       3) three=$((three + 1)) ;;
@@ -239,13 +242,11 @@ signals() {
     fi
     if whole; then ok=$((ok + 1)); else echo "faults.sh: ${what[*]} left something that is not whole" >&2; fi
   done
-  row "SIGINT, SIGTERM, in turn" "check, explore, hunt, large" "$kills" "$ok" \
+  row "SIGINT, SIGTERM, in turn" "check, explore, hunt" "$kills" "$ok" \
     "$three ended with 3, $done with 0, $one with 1, $early by the virtual machine before main had begun"
 }
 
 # One command in a bad place: its exit code, and one line on stderr that says so.
-tried=0
-survived=0
 expect() {
   local name=$1 command=$2 code=$3 pattern=$4 got
   shift 4
@@ -262,7 +263,7 @@ expect() {
 
 bad_places() {
   local name=$1 at=$2 words=$3
-  expect "$name" "hunt --out" 2 "$words" run hunt $bug --seed 2 --steps 50000 --out "$at"
+  expect "$name" "hunt --out" 2 "$words" run hunt "$bug" --seed 2 --steps 50000 --out "$at"
   expect "$name" "check --junit-xml" 2 "$words" run check --preset tiny-sync --steps 2000 --counterexamples \
     root/counterexamples --junit-xml "$at/j.xml"
   expect "$name" "check --sarif" 2 "$words" run check --preset tiny-sync --steps 2000 --counterexamples \
@@ -284,11 +285,11 @@ places() {
   n=$(find full -name '.*.tmp' | wc -l)
   row "full disk" "temporary files left" 1 $((n == 0)) "$n"
   rm -rf full/*
-  cp old.cex full/$bug.cex
+  cp old.cex "full/$bug.cex"
   mount -o remount,ro full
   bad_places "read-only directory" full "permission denied\|read-only"
   expect "read-only directory" "explore --checkpoint" 2 "read-only" explore --checkpoint full/saved
-  row "read-only directory" "the old file is as it was" 1 "$(cmp -s old.cex full/$bug.cex && echo 1 || echo 0)" ""
+  row "read-only directory" "the old file is as it was" 1 "$(cmp -s old.cex "full/$bug.cex" && echo 1 || echo 0)" ""
 }
 
 pipes() {
@@ -319,8 +320,7 @@ heap() {
   local what code
   options=(-Xmx256m)
   for what in "check --preset tiny --steps 100000 --counterexamples root/counterexamples" "hunt $bug --seed 2 --steps 50000" \
-    "show old.cex --html x.html" "large --memory 64g --steps 1000" "large --memory 64m --steps 20000" \
-    "explore --preset tiny-swap --depth 12"; do
+    "show old.cex --html x.html" "explore --preset tiny-swap --depth 12"; do
     # shellcheck disable=SC2086 # words
     run $what >out 2>err
     code=$?

@@ -51,13 +51,13 @@ jazzer() { # TARGET OPTION...
 if [ "$mode" = keep ]; then
   for target in "${targets[@]}"; do
     corpus pack "$target" "$work/$target/corpus" || exit 2
-    echo "$target: the smallest of $(ls "$work/$target/corpus" | wc -l) inputs"
+    echo "$target: the smallest of $(find "$work/$target/corpus" -type f | wc -l) inputs"
   done
   exit 0
 fi
 
-row='%-11s %10s %10s %7s %9s %11s %9s %9s %9s %7s\n'
-printf "$row" target inputs read edges features "new inputs" slowest memory largest crashes
+row() { printf '%-11s %10s %10s %7s %9s %11s %9s %9s %9s %7s\n' "$@"; }
+row target inputs read edges features "new inputs" slowest memory largest crashes
 failed=0
 for target in "${targets[@]}"; do
   [ "${KEEP:-}" = yes ] || rm -rf "${work:?}/$target"
@@ -70,7 +70,7 @@ for target in "${targets[@]}"; do
   last=$(grep -aE '^#[0-9]+.* cov: ' "$log" | tail -1)
   crashes=$(find "$work/$target" -maxdepth 1 \( -name 'crash-*' -o -name 'timeout-*' -o -name 'oom-*' \) | wc -l)
   [ "$crashes" = 0 ] || failed=1
-  printf "$row" "$target" "$(of inputs)" "$(of read)" "$(grep -o 'cov: [0-9]*' <<<"$last" | cut -d' ' -f2)" \
+  row "$target" "$(of inputs)" "$(of read)" "$(grep -o 'cov: [0-9]*' <<<"$last" | cut -d' ' -f2)" \
     "$(grep -o 'ft: [0-9]*' <<<"$last" | cut -d' ' -f2)" \
     "$(grep -a 'stat::new_units_added' "$log" | grep -o '[0-9]*$')" "$(of slowest) ms" "$(of memory) KB" \
     "$(of largest) B" "$crashes"

@@ -23,9 +23,10 @@ row() { printf '%-34s %9s %9s %9s %12s %13s\n' "$@"; }
 
 tlc() { # SYMMETRY LABEL
   local line
-  if line=$(bash "$peers/run_tlc.sh" x $M $V $F $S $T 0 "$1" 2 2> "$work/err") && [ -n "$line" ]; then
+  if line=$(bash "$peers/run_tlc.sh" x "$M" "$V" "$F" "$S" "$T" 0 "$1" 2 2> "$work/err") && [ -n "$line" ]; then
     awk -F'\t' -v OFS='\t' '{print $11, $10, $13, $7, $6}' <<< "$line" > "$work/row"
-    row "TLC$2" $(cat "$work/row")
+    read -ra cells <"$work/row"
+    row "TLC$2" "${cells[@]}"
   else
     echo "TLC$2: cannot run: $(tail -n 1 "$work/err")"
   fi
@@ -38,9 +39,10 @@ spin() {
   fi
   local hash=22 line
   [ "$bounds" = 3,2,3,3,3 ] && hash=24
-  line=$(bash "$peers/run_spin.sh" x $M $V $F $S $T 0 flat -DSAFETY "-m10000000 -w$hash" 2> "$work/err")
+  line=$(bash "$peers/run_spin.sh" x "$M" "$V" "$F" "$S" "$T" 0 flat -DSAFETY "-m10000000 -w$hash" 2> "$work/err")
   awk -F'\t' -v OFS='\t' '{print $12, $11, $14, $7, $8}' <<< "$line" > "$work/row"
-  row "SPIN" $(cat "$work/row")
+  read -ra cells <"$work/row"
+  row "SPIN" "${cells[@]}"
 }
 
 # One thread collects garbage: the arrays are few and flat, and a second thread would cost CPU seconds for nothing.
