@@ -39,9 +39,10 @@ def write_input(case, series, directory):
 
 def read_verdict(code, output, errors):
     """The verdict and its reason, from a report in JSON or in text."""
-    last_error = errors.strip().rpartition('\n')[2]
+    complaints = re.findall(r'(?m)^pagetwin: (.*)', errors)
+    error = ' '.join(complaints[:2]) or errors.strip().rpartition('\n')[2]
     if code == 2:
-        return 'REFUSED', last_error
+        return 'REFUSED', error
     try:
         report = json.loads(output)
     except ValueError:
@@ -49,7 +50,7 @@ def read_verdict(code, output, errors):
         report = {'because': paragraphs[-1]} if paragraphs else {}
     reason = report.get('because', '')
     if code not in VERDICTS or not reason or reason.startswith('INCONCLUSIVE: interrupted'):
-        return 'ERROR', f'exit code {code}: {reason or last_error}'
+        return 'ERROR', f'exit code {code}: {reason or error}'
     changes = [one['observable'] for one in report.get('exploration', {}).get('behaviourChanges', [])
                if one['ranPatch']]
     if changes and code != 1:

@@ -120,6 +120,7 @@ class BenchTest(unittest.TestCase):
             change = {'observable': 'Rss (load mm=A)', 'ranPatch': ran}
             return json.dumps({'because': 'PASS: x', 'exploration': {'behaviourChanges': [change]}})
         self.assertEqual(checkout.read_verdict(0, changed(True), ''), ('CHANGED', 'Rss'))
+        self.assertEqual(checkout.read_verdict(2, '', 'pagetwin: a\npagetwin: b\npagetwin: ^'), ('REFUSED', 'a b'))
         for code, output, verdict in [(0, changed(False), 'PASS'), (1, changed(True), 'FAIL'), (1, '', 'ERROR'),
                                       (2, '', 'REFUSED'), (3, 'INCONCLUSIVE: x', 'INCONCLUSIVE'),
                                       (3, 'INCONCLUSIVE: interrupted', 'ERROR'), (70, 'PASS: x', 'ERROR')]:
