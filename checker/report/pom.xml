@@ -33,5 +33,11 @@
       <artifactId>jqwik-api</artifactId>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <!-- Tests run failing properties as a user's build would. -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

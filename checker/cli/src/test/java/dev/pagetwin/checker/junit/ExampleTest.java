@@ -3,10 +3,11 @@ package dev.pagetwin.checker.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.pagetwin.checker.cli.Ran;
+import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
 import java.io.IOException;
-import java.lang.reflect.Constructor;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -16,15 +17,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import net.jqwik.api.PropertyDefaults;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.opentest4j.TestAbortedException;
 
 /** Tests the template project {@code checker/example}. */
 class ExampleTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root", ".."));
     private static final Path EXAMPLE = ROOT.resolve("checker/example");
+    private static final Pattern WORD = Pattern.compile("'[^']*'|\\S+");
 
     @TempDir
     private static Path classes;
@@ -41,26 +46,30 @@ class ExampleTest {
         }
     }
 
-    /** Mirrors the example's own test. */
-    @Test
-    void theDesignFailsWithADescription() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"ByAddressTest, randomRunsAgree", "ByAddressPropertyTest, keepsTags"})
+    void theDesignFailsAndThePrintedCommandReplaysIt(String test, String property, @TempDir Path temp)
+            throws Exception {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
-            Constructor<?> made =
-                    Class.forName("example.ByAddressTest", true, loader).getDeclaredConstructor();
-            made.setAccessible(true);
-            LockstepContract test = (LockstepContract) made.newInstance();
-            assertThatThrownBy(() -> test.randomRunsAgree("tiny-unuse", 1))
-                    .isInstanceOf(AssertionError.class)
-                    .hasMessageContainingAll("ByAddress diverges at step 8: slot s0", "State changes by step");
+            String failure = Jqwik.run(loader.loadClass("example." + test), property, temp)
+                    .failure();
+            assertThat(failure).startsWith("ByAddress diverges at step").contains("State changes by step");
+            String command =
+                    failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
+            Ran replayed = Ran.of(WORD.matcher(command)
+                    .results()
+                    .map(word -> word.group().replace("'", ""))
+                    .toArray());
+            assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
+            assertThat(replayed.words()).contains(failure.substring(failure.indexOf("at step"), failure.indexOf(':')));
         }
     }
 
     @Test
-    void aDesignThatIsRightPasses() throws Exception {
-        LockstepContract test = new Correct();
-        test.randomRunsAgree("tiny-unuse", 1);
-        test.everyStateAgrees("tiny-unuse");
+    void aDesignThatIsRightPasses(@TempDir Path temp) {
+        assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
+        assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
     }
 
     @Test
@@ -100,7 +109,13 @@ class ExampleTest {
         }
     }
 
-    private static class Correct extends LockstepContract {
+    @PropertyDefaults(tries = 20)
+    static class Correct extends LockstepContract {
+        @Override
+        protected List<String> presets() {
+            return List.of("tiny-unuse-prot-none");
+        }
+
         @Override
         protected Class<? extends ArchHooks> design() {
             return SlotTags.class;

@@ -23,6 +23,7 @@ import dev.pagetwin.spec.preset.Presets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Produces a counterexample: finds a failing run, shrinks it and describes it. */
@@ -88,8 +89,7 @@ public final class Hunt {
      * bug is seeded.
      */
     public static Counterexample shortest(Design design, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
-        String end = "-" + preset.name() + "-explored";
-        String id = name(design.name(), LONGEST - end.length()) + end;
+        String id = id(design, preset, "-explored");
         boolean shows = bug != null && bug.compare() == Compare.STATE;
         Counterexample raw = proven(id, design, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
         return bug == null ? raw : about(bug, raw);
@@ -102,7 +102,7 @@ public final class Hunt {
         Counterexample raw = Counterexample.found(
                 id,
                 name(design.name(), LONGEST),
-                preset.name(),
+                name(preset.name(), LONGEST),
                 preset.bounds(),
                 Compare.STATE,
                 run,
@@ -137,14 +137,46 @@ public final class Hunt {
      */
     public Counterexample design(Design design, Preset preset, RandomSearch.Found found, long steps) {
         FailureIdentity keep = FailureIdentity.of(found.divergence());
-        String end = "-" + preset.name() + "-seed" + seed;
-        String name = name(design.name(), LONGEST - end.length());
         MinimisedRun minimised = minimised(preset.bounds(), design, Compare.STATE, found.ops(), keep, stop);
-        Counterexample raw = counterexample(name + end, name, preset, Compare.STATE, minimised);
+        Counterexample raw = counterexample(
+                id(design, preset, "-seed" + seed), name(design.name(), LONGEST), preset, Compare.STATE, minimised);
         return described(raw, design, preset, Math.max(MIN, steps));
     }
 
-    /** Converts a design or class name to the kebab case used in counterexample files. */
+    /**
+     * Like {@link #design}, for a chain that jqwik found with this search's seed.
+     *
+     * @param allowed the operations that the run may use up to its divergence
+     */
+    public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+        Preset preset = found.preset();
+        Bounds bounds = preset.bounds();
+        MinimisedRun minimised = Minimiser.minimise(
+                bounds,
+                found.ops(),
+                FailureIdentity.of(found.divergence()),
+                ops -> Twin.run(
+                        bounds, design, compare, ops.stream().filter(allowed).toList()),
+                ReplayCost.shrinking(bounds, found.ops().size()).or(stop));
+        Counterexample raw = Counterexample.found(
+                id(design, preset, ""),
+                name(design.name(), LONGEST),
+                name(preset.name(), LONGEST),
+                bounds,
+                compare,
+                minimised.run(),
+                claim(minimised, minimised.from()),
+                "jqwik, seed " + seed);
+        return described(raw, design, preset, MIN);
+    }
+
+    /** Joins the names. If they are too long, the design's is cut first. */
+    private static String id(Design design, Preset preset, String suffix) {
+        String end = "-" + name(preset.name() + suffix, LONGEST - 10);
+        return name(design.name(), LONGEST - end.length()) + end;
+    }
+
+    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
     private static String name(String design, int longest) {
         String words = design.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
                 .toLowerCase(Locale.ROOT)
@@ -164,7 +196,8 @@ public final class Hunt {
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised) {
         Run run = minimised.run();
         Minimal minimal = claim(minimised, minimised.from());
-        return Counterexample.found(id, design, preset.name(), preset.bounds(), compare, run, minimal, "seed " + seed);
+        return Counterexample.found(
+                id, design, name(preset.name(), LONGEST), preset.bounds(), compare, run, minimal, "seed " + seed);
     }
 
     private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {

@@ -2,15 +2,17 @@ package dev.pagetwin.checker.search;
 
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Ends;
+import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Operation;
+import dev.pagetwin.spec.op.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Sampling weights for operations and rejections. Destructive steps (exit, swapoff) are rare
  * and steps that finish in-progress work are common, so that pages complete the round trips that expose bugs.
  */
-final class Weights {
+public final class Weights {
     private Weights() {}
 
     /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
@@ -31,17 +33,30 @@ final class Weights {
     }
 
     /** The weight in a run that favours races by leaving calls unfinished. */
-    static int withRaces(OpKind kind) {
+    public static int withRaces(OpKind kind) {
         return ends(kind) ? 1 : RACE_FACTOR * of(kind);
     }
 
+    /** Whether an argument makes the operation fail: no free page or slot, a failed allocation, a busy folio. */
+    public static boolean injectsFailure(Op op) {
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            Object value = arg.of(op);
+            if (value == null
+                    || value == Op.Alloc.FAILS
+                    || Boolean.TRUE.equals(value) && arg.name().equals("busy")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The default weight of an operation, at least 1. */
-    static int of(OpKind kind) {
+    public static int of(OpKind kind) {
         return kind.facts().weight();
     }
 
     /** The test value of a rejection: lowest for a missing object, highest for contention with another task. */
-    static int interest(@Nullable Rejection reason) {
+    public static int interest(@Nullable Rejection reason) {
         if (reason == null) {
             return 0;
         }

@@ -10,7 +10,9 @@ import dev.pagetwin.spec.Profile.SaveAt;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.net.MalformedURLException;
+import java.net.URISyntaxException;
 import java.net.URL;
+import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
@@ -20,10 +22,12 @@ import java.util.List;
 /** A user-supplied {@link ArchHooks} class, run with the reference's core mm code. */
 public final class UserDesign implements Design {
     private final Constructor<? extends ArchHooks> constructor;
+    private final List<Path> classpath;
     private final SaveAt save;
     private final boolean scrub;
 
-    private UserDesign(Constructor<? extends ArchHooks> constructor, ArchHooks hooks) {
+    private UserDesign(Constructor<? extends ArchHooks> constructor, ArchHooks hooks, List<Path> classpath) {
+        this.classpath = List.copyOf(classpath);
         this.constructor = constructor;
         this.save = hooks.savesAtUnmap() ? SaveAt.UNMAP : SaveAt.WRITEBACK;
         this.scrub = hooks.scrubs();
@@ -37,25 +41,14 @@ public final class UserDesign implements Design {
      * @throws DesignException if there is no such class, or it is not a design
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
-        return load(name, classpath.toString(), urls(classpath));
-    }
-
-    /** Reloads the class from its code source, instrumented for hang detection. */
-    public static UserDesign of(Class<?> type) throws DesignException {
-        CodeSource source = type.getProtectionDomain().getCodeSource();
-        URL place = source == null ? null : source.getLocation();
-        return load(type.getName(), String.valueOf(place), place == null ? new URL[0] : new URL[] {place});
-    }
-
-    private static UserDesign load(String name, String where, URL[] classpath) throws DesignException {
         // The loader stays open: the design may load more of its classes at any step.
-        ClassLoader loader = new DesignLoader(classpath);
+        ClassLoader loader = new DesignLoader(urls(classpath));
         Class<?> type;
         try {
             type = Class.forName(name, true, loader);
         } catch (ClassNotFoundException e) {
-            throw new DesignException("design " + name + ": no such class on the class path " + where
-                    + (classpath.length == 0 ? "; see --classpath" : ""));
+            throw new DesignException("design " + name + ": no such class on the class path " + classpath
+                    + (classpath.isEmpty() ? "; see --classpath" : ""));
         } catch (LinkageError e) {
             throw new DesignException("design " + name + ": cannot be loaded: " + e);
         }
@@ -65,10 +58,31 @@ public final class UserDesign implements Design {
         try {
             Constructor<? extends ArchHooks> made =
                     type.asSubclass(ArchHooks.class).getConstructor();
-            return new UserDesign(made, make(made));
+            return new UserDesign(made, make(made), classpath);
         } catch (NoSuchMethodException e) {
             throw new DesignException("design " + name + ": has no public constructor without arguments");
         }
+    }
+
+    /** Reloads the class from its code source, instrumented for hang detection. */
+    public static UserDesign of(Class<?> type) throws DesignException {
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        URL place = source == null ? null : source.getLocation();
+        try {
+            return load(type.getName(), place == null ? List.of() : List.of(Path.of(place.toURI())));
+        } catch (URISyntaxException | FileSystemNotFoundException e) {
+            throw new DesignException("design " + type.getName() + ": found it at " + place + ", expected a file");
+        }
+    }
+
+    /** The full name of the class, as {@link #load} takes it. */
+    public String className() {
+        return constructor.getDeclaringClass().getName();
+    }
+
+    /** Where the class was loaded from. */
+    public List<Path> classpath() {
+        return classpath;
     }
 
     private static URL[] urls(List<Path> classpath) throws DesignException {

@@ -1,0 +1,22 @@
+package example;
+
+import dev.pagetwin.checker.junit.LockstepChains;
+import dev.pagetwin.checker.twin.Twin;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.state.ActionChain;
+
+/** A property of its own, with some of the operations. The design fails even without fork. */
+class ByAddressPropertyTest {
+    @Property
+    public void keepsTags(@ForAll("chains") ActionChain<Twin> chain) {
+        chain.run();
+    }
+
+    @Provide
+    Arbitrary<ActionChain<Twin>> chains() {
+        return LockstepChains.of(ByAddress.class, "tiny-unuse").without("fork");
+    }
+}
