@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.NullnessChecker;
 import org.checkerframework.common.subtyping.SubtypingChecker;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +32,15 @@ public class ProofTest {
             import org.eclipse.collections.impl.map.mutable.primitive.LongObjectHashMap;
 
             class Keys {
+                String unset;                           // error: initialization.field.uninitialized
+
+                int length(java.util.Map<String, String> notes, String key) {
+                    notes.get("a").length();            // error: dereference.of.nullable
+                    notes.put(key, "");
+                    notes.clear();
+                    return notes.get(key).length();     // error: dereference.of.nullable
+                }
+
                 int length(LongObjectHashMap<String> notes) {
                     return notes.get(1).length();       // error: dereference.of.nullable
                 }
@@ -148,6 +156,9 @@ public class ProofTest {
         Stream.of(
                         "-J-Duser.language=en",
                         "-J-XX:+UseSerialGC",
+                        "-J-XX:+UseTransparentHugePages",
+                        // The checker finds a tree by throwing, from deep stacks.
+                        "-J-XX:MaxJavaStackTraceDepth=20",
                         "-J-Xms1g",
                         "-J-Xmx2g",
                         "-J-Xmn600m",
@@ -162,7 +173,8 @@ public class ProofTest {
                         "-encoding",
                         "UTF-8",
                         "-processor",
-                        NullnessChecker.class.getName() + "," + SubtypingChecker.class.getName(),
+                        StrictNullnessChecker.class.getName() + "," + SubtypingChecker.class.getName(),
+                        "-AassumeKeyFor",
                         "-Awarns",
                         "-Xmaxwarns",
                         "1000",
