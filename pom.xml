@@ -70,6 +70,9 @@
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
 
+    <!-- Starts an expression that holds another, which Maven cannot nest. -->
+    <dollar>$</dollar>
+
     <lint>-Xlint:all,-processing,-options</lint>
 
     <!-- Whether jars name what they need, and where it is on this machine. -->
@@ -298,15 +301,30 @@
               </manifest>
             </archive>
           </configuration>
+          <!-- Other modules use the fixtures, and dev runs the tests. -->
+          <executions>
+            <execution>
+              <id>tests</id>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <!-- Maven resolves test dependencies even with maven.test.skip. -->
+                <skip>false</skip>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- Less is compiled into each other: most of it ends before that pays. Nearly all that is allocated is
-              garbage soon, so room for much of it spares copies. -->
-            <argLine>-Duser.language=en -Dfile.encoding=UTF-8
-              -XX:+UseSerialGC -Xmx2g -Xmn1g -XX:MaxInlineSize=20 -XX:FreqInlineSize=60</argLine>
+            <!-- A module leaves its tests to dev if dev is part of this build, and else runs them itself. Each JVM would
+              compile the specification and the checker again, which takes longer than most modules' tests. -->
+            <skip>${dollar}{session.projectMap(dev.pagetwin:pagetwin-dev:${project.version}).properties(runsAllTests)}</skip>
+            <!-- Most tests end before more inlining pays. Nearly all objects die young. -->
+            <argLine>-Duser.language=en -Dfile.encoding=UTF-8 -XX:MaxInlineSize=20 -XX:FreqInlineSize=60
+              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>
@@ -404,6 +422,8 @@
                 <!-- Of tests, which some builds leave out. -->
                 <dependency>org.assertj:assertj-core</dependency>
                 <dependency>com.tngtech.archunit:archunit</dependency>
+                <dependency>org.jsoup:jsoup</dependency>
+                <dependency>org.junit.platform:junit-platform-launcher</dependency>
                 <dependency>org.checkerframework:checker</dependency>
                 <!-- Used by profiles, as a script and as a program. -->
                 <dependency>com.deque.html.axe-core:selenium</dependency>

@@ -38,22 +38,6 @@
     <pluginManagement>
       <plugins>
         <plugin>
-          <!-- Test fixtures are shared with dependent modules. -->
-          <artifactId>maven-jar-plugin</artifactId>
-          <executions>
-            <execution>
-              <id>tests</id>
-              <goals>
-                <goal>test-jar</goal>
-              </goals>
-              <configuration>
-                <!-- Maven resolves test dependencies even with maven.test.skip. -->
-                <skip>false</skip>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
-        <plugin>
           <artifactId>maven-shade-plugin</artifactId>
           <executions>
             <execution>
@@ -126,9 +110,6 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Most slow tests are single-threaded. -->
-          <forkCount>2</forkCount>
-          <!-- In dev this starts the slowest test, ProofTest, first. -->
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <!-- Silences the warning that ArchUnit has no logger. -->
@@ -148,6 +129,7 @@
           <plugin>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
+              <forkCount>2</forkCount>
               <includes>
                 <include>**/*Large.java</include>
               </includes>
@@ -195,6 +177,7 @@
           <plugin>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
+              <forkCount>2</forkCount>
               <includes>
                 <include>**/kernel/**/*Test.java</include>
                 <include>**/KernelFilesTest.java</include>

@@ -146,6 +146,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <skip>${maven.test.skip}</skip>
           <forkCount>1</forkCount>
           <argLine>${spark.opens} -XX:+UseParallelGC -Xmx1500m</argLine>
         </configuration>

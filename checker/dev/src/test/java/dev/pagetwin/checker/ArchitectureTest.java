@@ -97,6 +97,25 @@ class ArchitectureTest {
         assertThat(modules).isEmpty();
     }
 
+    /** A module leaves its tests to this one, which finds only those of its dependencies. */
+    @Test
+    void theTestsOfEveryModuleRunHere() throws IOException {
+        List<Path> modules = directories(List.of(ROOT, ROOT.resolve("checker"))).stream()
+                .filter(module -> Files.isDirectory(module.resolve("src/test/java")))
+                .filter(module -> !module.endsWith("spark") && !module.endsWith("example"))
+                .toList();
+        assertThat(modules).contains(ROOT.resolve("spec"), ROOT.resolve("checker/cli"));
+        for (Path module : modules) {
+            Path sources = module.resolve("src/test/java");
+            try (Stream<Path> files = Files.walk(sources)) {
+                assertThat(files.map(file -> sources.relativize(file).toString()))
+                        .filteredOn(name -> name.endsWith("Test.java"))
+                        .as("checker/dev/pom.xml needs the test jar of %s", module)
+                        .allMatch(name -> getClass().getResource("/" + name.replace(".java", ".class")) != null);
+            }
+        }
+    }
+
     private static List<Path> directories(List<Path> parents) {
         return parents.stream()
                 .map(parent -> parent.toFile().listFiles(File::isDirectory))

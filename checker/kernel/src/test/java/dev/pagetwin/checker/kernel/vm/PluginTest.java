@@ -24,6 +24,7 @@ class PluginTest {
         Files.writeString(directory.resolve("protocol.h"), Protocol.header());
         Subprocess.Result result = new Subprocess(
                         List.of("sh", "-c", SCRIPT + " 2>&1", directory.toString(), "src/test/c/" + part + "_test.c"))
+                .in(Path.of(System.getProperty("pagetwin.root"), "checker/kernel"))
                 .run(directory, Duration.ofMinutes(1));
         assertThat(result.succeeded()).as("%s", result).isTrue();
     }
