@@ -5,6 +5,7 @@ public final class RepError extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     public RepError(String message) {
-        super(message);
+        // The stack would show the check, not the step that broke the state.
+        super(message, null, false, false);
     }
 }

@@ -85,7 +85,7 @@ public final class Snapshot {
 
     /** Builds a snapshot from arrays written in a fixed order. Reusable. */
     public static final class Writer {
-        // Grown to what one snapshot needs and then kept, so that a snapshot costs three copies.
+        // Kept between snapshots, so that a snapshot costs three copies.
         private long[] longs = new long[0];
         private int[] ints = new int[0];
         private byte[] bytes = new byte[0];
@@ -94,19 +94,25 @@ public final class Snapshot {
         private int byteCount;
 
         public void put(long[] part) {
-            longs = longs.length < longCount + part.length ? Arrays.copyOf(longs, longCount + part.length) : longs;
+            if (longs.length < longCount + part.length) {
+                longs = Arrays.copyOf(longs, Math.max(2 * longs.length, longCount + part.length));
+            }
             System.arraycopy(part, 0, longs, longCount, part.length);
             longCount += part.length;
         }
 
         public void put(int[] part) {
-            ints = ints.length < intCount + part.length ? Arrays.copyOf(ints, intCount + part.length) : ints;
+            if (ints.length < intCount + part.length) {
+                ints = Arrays.copyOf(ints, Math.max(2 * ints.length, intCount + part.length));
+            }
             System.arraycopy(part, 0, ints, intCount, part.length);
             intCount += part.length;
         }
 
         public void put(byte[] part) {
-            bytes = bytes.length < byteCount + part.length ? Arrays.copyOf(bytes, byteCount + part.length) : bytes;
+            if (bytes.length < byteCount + part.length) {
+                bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, byteCount + part.length));
+            }
             System.arraycopy(part, 0, bytes, byteCount, part.length);
             byteCount += part.length;
         }

@@ -80,7 +80,9 @@ final class ContentInvariants {
             .harm("saved tags leak: {0}")
             .checkedBy((m, accounting, checks) -> checks.expect(
                     accounting.leakedTags().isEmpty(),
-                    accounting.leakedTags().stream().limit(1).toArray()));
+                    accounting.leakedTags().isEmpty()
+                            ? ""
+                            : accounting.leakedTags().get(0)));
 
     /** An empty PTE or shmem hole reads as zero, so clearing one by mistake loses data. */
     static final Invariant EMPTY_ENTRY_READS_ZERO = Invariant.named("EmptyEntryReadsZero")

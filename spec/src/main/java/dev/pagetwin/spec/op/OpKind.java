@@ -34,6 +34,7 @@ public final class OpKind {
     // Loaded lazily: show needs only a few kinds, and start-up dominates its run time.
     private @Nullable Operation facts;
     private @Nullable Set<Rejection> rejections;
+    private volatile @Nullable Constructor<? extends Op> constructor;
 
     OpKind(Class<? extends Op> type) {
         this.type = type;
@@ -95,11 +96,14 @@ public final class OpKind {
 
     /** The operation with these arguments, in the order of {@link #args}. */
     public Op make(List<? extends @Nullable Object> values) {
-        Class<?>[] types = args.stream().map(Arg::type).toArray(Class<?>[]::new);
         try {
-            Constructor<? extends Op> constructor = type.getDeclaredConstructor(types);
+            Constructor<? extends Op> known = constructor;
+            if (known == null) {
+                known = type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
+                constructor = known;
+            }
             @SuppressWarnings("nullness:argument") // a record's constructor takes null where its component is nullable
-            Op op = constructor.newInstance(values.toArray());
+            Op op = known.newInstance(values.toArray());
             return op;
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(name, e);

@@ -130,6 +130,7 @@ public enum CallType {
     private final String text;
     private final Rule rule;
     private final Set<Arg> args;
+    private final List<Arg> argsInOrder;
     private final Set<CallFlag> flags;
 
     /** @param syntax the name, and the arguments other than {@link Arg#COMMON} */
@@ -140,6 +141,7 @@ public enum CallType {
         this.flags = Set.of(flags);
         this.args = text.equals("setup") ? EnumSet.noneOf(Arg.class) : EnumSet.copyOf(Arg.COMMON);
         Stream.of(words).skip(1).map(Arg::named).forEach(args::add);
+        this.argsInOrder = List.copyOf(args);
     }
 
     /**
@@ -160,7 +162,7 @@ public enum CallType {
     }
 
     public List<Arg> args() {
-        return List.copyOf(args);
+        return argsInOrder;
     }
 
     public boolean takes(Arg arg) {

@@ -10,6 +10,9 @@ final class Sets {
     private Sets() {}
 
     static <T extends Object> Set<T> union(Set<T> first, Set<T> second) {
+        if (second.isEmpty()) {
+            return first;
+        }
         if (first.isEmpty() || first.equals(second)) {
             return second;
         }

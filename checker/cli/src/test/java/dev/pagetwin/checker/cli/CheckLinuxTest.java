@@ -67,9 +67,12 @@ class CheckLinuxTest {
     }
 
     private Ran checkAgain(Object... options) {
+        return linux.run(directory, "check", withUsual(options));
+    }
+
+    private static Object[] withUsual(Object... options) {
         Stream<String> usual = Stream.of("--patch=series.mbox", "--counterexamples=old", "--out=new", "--steps=4000");
-        return linux.run(
-                directory, "check", Stream.concat(usual, Stream.of(options)).toArray());
+        return Stream.concat(usual, Stream.of(options)).toArray();
     }
 
     @Test
@@ -78,7 +81,7 @@ class CheckLinuxTest {
         Ran first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
         assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
         assertThat(first.words()).contains("forks in vmstat is +1, was 0");
-        assertThat(checkAgain("--threads=3", "--no-functional-change", "--append=new"))
+        assertThat(linux.spawn(directory, "check", withUsual("--threads=3", "--no-functional-change", "--append=new")))
                 .isEqualTo(first);
     }
 
@@ -166,7 +169,9 @@ class CheckLinuxTest {
         return linux.run(
                 directory,
                 "explore",
-                Stream.concat(Stream.of("--patch=series.mbox", "--root=anon", "--depth=1"), Stream.of(options))
+                Stream.concat(
+                                Stream.of("--patch=series.mbox", "--root=anon", "--depth=1", "--out=new"),
+                                Stream.of(options))
                         .toArray());
     }
 
@@ -214,7 +219,7 @@ class CheckLinuxTest {
     @Test
     void reportOfASearchLeavesOutACrashOfTheBase() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
-        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--html=report");
+        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--out=new", "--html=report");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words()).contains("kept private and not expanded").endsWith("no behaviour change");

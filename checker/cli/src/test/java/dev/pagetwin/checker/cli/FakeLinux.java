@@ -13,13 +13,18 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * A tiny tree, with fakes of the programs that build and boot it: the script {@code fake-tool}, and a {@link
- * FakeVmServer}. Everything in pagetwin is real. It runs as a process of its own, since it looks for tools on PATH.
+ * FakeVmServer}. Everything in pagetwin is real.
  */
 final class FakeLinux implements AutoCloseable {
+    private static final String PATH_PROPERTY = "pagetwin.env.PATH";
+    private static final Pattern FILE_OPTION =
+            Pattern.compile("(--(?:patch|counterexamples|out|html|baseline|resume)=)(.*)");
     private static final List<String> HOST_TOOLS = List.of("make", "gcc", "flex", "bison", "bc", "perl");
     private static final List<String> CROSS_TOOLS =
             List.of("gcc", "ar", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
@@ -96,26 +101,43 @@ final class FakeLinux implements AutoCloseable {
         return MAIL.formatted(subject, file, statement);
     }
 
-    /** Runs a command on the tree, in a directory. */
+    /** Runs a command on the tree in this JVM. The files that its options name are in the directory. */
     Ran run(Path directory, String command, Object... arguments) {
+        System.setProperty(PATH_PROPERTY, path());
+        try {
+            return Ran.of(line(directory, command, arguments).toArray());
+        } finally {
+            System.clearProperty(PATH_PROPERTY);
+        }
+    }
+
+    /** Like {@link #run}, in a new JVM, which costs seconds. */
+    Ran spawn(Path directory, String command, Object... arguments) {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Main.class.getName(),
-                command,
-                "--linux=" + root.resolve("linux"),
-                "--cache=" + root.resolve("cache"),
-                "--no-sandbox",
-                "--progress=none"));
-        Stream.of(arguments).map(String::valueOf).forEach(line::add);
-        Subprocess.Result result = new Subprocess(line)
-                .with("PATH", root.resolve("bin") + ":" + System.getenv("PATH"))
-                .in(directory)
-                .run(root, Duration.ofMinutes(10));
+                Main.class.getName()));
+        line.addAll(line(directory, command, arguments));
+        line.add("--progress=none");
+        Subprocess.Result result = new Subprocess(line).with("PATH", path()).run(root, Duration.ofMinutes(10));
         return new Ran(result.code(), result.out(), result.err());
+    }
+
+    private String path() {
+        return root.resolve("bin") + ":" + System.getenv("PATH");
+    }
+
+    private List<String> line(Path directory, String command, Object... arguments) {
+        List<String> line = new ArrayList<>(List.of(
+                command, "--linux=" + root.resolve("linux"), "--cache=" + root.resolve("cache"), "--no-sandbox"));
+        for (Object argument : arguments) {
+            Matcher file = FILE_OPTION.matcher(argument.toString());
+            line.add(file.matches() ? file.group(1) + directory.resolve(file.group(2)) : argument.toString());
+        }
+        return line;
     }
 
     @Override

@@ -79,11 +79,12 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
     public List<String> wrap(List<String> command) {
         List<String> line = confines() ? bubblewrapCommand() : new ArrayList<>();
         line.addAll(List.of("env", "-i", "LC_ALL=C"));
-        System.getenv().forEach((name, value) -> {
-            if (INHERITED.contains(name)) {
+        for (String name : INHERITED) {
+            String value = Subprocess.getenv(name);
+            if (value != null) {
                 line.add(name + "=" + value);
             }
-        });
+        }
         line.addAll(command);
         return line;
     }

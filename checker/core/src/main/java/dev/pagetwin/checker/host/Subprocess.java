@@ -124,9 +124,17 @@ public final class Subprocess {
         }
     }
 
+    /**
+     * An environment variable, or null. The system property {@code pagetwin.env.NAME} takes precedence, since a test
+     * cannot change the environment of its own JVM.
+     */
+    static @Nullable String getenv(String name) {
+        return System.getProperty("pagetwin.env." + name, System.getenv(name));
+    }
+
     /** Where a program is on the user's PATH, or null. */
     public static @Nullable Path onPath(String name) {
-        String path = System.getenv("PATH");
+        String path = getenv("PATH");
         for (String directory : (path == null ? "" : path).split(":")) {
             Path file = Path.of(directory.isEmpty() ? "." : directory, name);
             if (Files.isExecutable(file) && !Files.isDirectory(file)) {

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Generates random operation sequences for the command line and the property tests. Deterministic for a given seed.
+ * Generates random operation sequences for the command line. Deterministic for a given seed.
  *
  * <p>Each run draws its own configuration, as in swarm testing: which operations are disabled (in a preset with all
  * optional code paths, half or all of those paths), how soon in-progress operations finish, how often allocations fail,
@@ -51,7 +51,7 @@ public final class Generator {
     private final List<String> optional;
 
     /** An operation, with the attributes that a run's configuration filters on. */
-    private record Candidate(Op op, boolean fails, int farthest, int subject) {}
+    private record Candidate(Op op, boolean fails, int farthest, int subject, Set<Rejection> scoped) {}
 
     /** Creates a generator for a preset. This enumerates all of its operations, so reuse the instance. */
     public Generator(Preset preset) {
@@ -72,17 +72,19 @@ public final class Generator {
     }
 
     private static Candidate candidate(OpKind kind, Op op) {
-        boolean fails = false;
         int farthest = 0;
         for (OpKind.Arg arg : kind.args()) {
             Object value = arg.of(op);
-            boolean busy = arg.name().equals("busy") && Boolean.TRUE.equals(value);
-            fails |= value == null || value == Op.Alloc.FAILS || busy;
             if (value instanceof Id id) {
                 farthest = Math.max(farthest, id.index());
             }
         }
-        return new Candidate(op, fails, farthest, RejectionScope.subject(kind, op));
+        return new Candidate(
+                op,
+                Weights.injectsFailure(op),
+                farthest,
+                RejectionScope.subject(kind, op),
+                RejectionScope.of(kind, op));
     }
 
     /**
@@ -225,7 +227,7 @@ public final class Generator {
                     if (no == null) {
                         return c.op();
                     }
-                    if (tells && RejectionScope.coversAll(kinds.get(kind), c.op(), no)) {
+                    if (tells && c.scoped().contains(no)) {
                         left &= ~(1L << c.subject());
                     }
                 }

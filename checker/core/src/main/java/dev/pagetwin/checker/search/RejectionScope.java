@@ -44,6 +44,7 @@ final class RejectionScope {
     /** The number of address spaces or pages that fit in the bitmap. */
     static final int MAX = Long.SIZE;
 
+    private static final Set<Rejection> NONE = EnumSet.noneOf(Rejection.class);
     private static final Set<Rejection> OF_MM = EnumSet.of(NO_SUCH_MM, NO_SUCH_CALL, MMAP_LOCKED, LAST_MM);
     private static final Set<Rejection> OF_PAGE = EnumSet.of(
             PAGE_FREE,
@@ -77,16 +78,16 @@ final class RejectionScope {
     }
 
     /**
-     * Whether the rejection applies to all operations of this kind on the same address space or page. A folio split to
-     * order 0 may succeed where a split to a higher order is rejected.
+     * The rejections of this operation that apply to all of its kind on the same address space or page. A folio split
+     * to order 0 may succeed where a split to a higher order is rejected.
      */
-    static boolean coversAll(OpKind kind, Op op, Rejection reason) {
-        return coversAll(kind, reason) && !(op instanceof Split split && (split.into() > 0 || split.uneven()));
+    static Set<Rejection> of(OpKind kind, Op op) {
+        return op instanceof Split split && (split.into() > 0 || split.uneven()) ? NONE : of(kind);
     }
 
-    /** Whether the reason can depend on the first argument alone for this kind of operation. */
-    static boolean coversAll(OpKind kind, Rejection reason) {
-        Class<?> first = kind.args().get(0).type();
-        return first == MmId.class ? OF_MM.contains(reason) : first == Pfn.class && OF_PAGE.contains(reason);
+    /** The reasons that can depend on the first argument alone for this kind of operation. */
+    static Set<Rejection> of(OpKind kind) {
+        Class<?> first = kind.args().isEmpty() ? null : kind.args().get(0).type();
+        return first == MmId.class ? OF_MM : first == Pfn.class ? OF_PAGE : NONE;
     }
 }

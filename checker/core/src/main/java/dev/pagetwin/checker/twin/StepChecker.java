@@ -176,7 +176,7 @@ public final class StepChecker {
         boolean states = compare == Compare.STATE && (increment == null || pace.isStates(step));
         List<Difference> differences = new ArrayList<>();
         try {
-            if (states) {
+            if (states && !matchesExactly(before)) {
                 differences.addAll(differences("between steps / ", before, observe(before)));
             }
             boolean rejected = spec.result() instanceof Result.Rejected;
@@ -270,8 +270,7 @@ public final class StepChecker {
      */
     public boolean isConsistent(Machine spec) {
         try {
-            counted.count(spec);
-            boolean agrees = abstraction.matchesExactly(spec, counted)
+            boolean agrees = matchesExactly(spec)
                     || (abstraction.machine(spec).equals(spec)
                             && abstraction.accounting(spec).equals(counted.accounting()));
             if (agrees) {
@@ -327,12 +326,21 @@ public final class StepChecker {
     /** The implementation's state as read by {@link Abstraction}. */
     private record Observed(Machine machine, Accounting accounting) {}
 
+    /** Compares without building the implementation's state. False does not prove a difference. */
+    private boolean matchesExactly(Machine spec) {
+        counted.count(spec);
+        return abstraction.matchesExactly(spec, counted);
+    }
+
     private Observed observe(Machine spec) {
-        return new Observed(abstraction.machine(spec), abstraction.accounting(spec));
+        Machine machine = abstraction.machine(spec);
+        // The oracle recognises an unchanged state by its identity, and does not judge it again.
+        return new Observed(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
     }
 
     private List<Difference> differences(String prefix, Machine spec, Observed impl) {
-        Accounting derived = Accounting.of(spec);
+        counted.count(spec);
+        Accounting derived = counted.accounting();
         if (impl.machine().equals(spec) && impl.accounting().equals(derived)) {
             return List.of();
         }

@@ -29,8 +29,9 @@ class RejectionScopeTest {
     Stream<DynamicTest> aScopedRejectionHoldsForAllOtherArguments() {
         return Presets.ALL.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
+                    List<List<Op>> alphabet = preset.alphabet();
                     for (Machine m : states(preset)) {
-                        everyKind(preset, m);
+                        everyKind(alphabet, m);
                     }
                 }));
     }
@@ -52,8 +53,7 @@ class RejectionScopeTest {
         return states;
     }
 
-    private static void everyKind(Preset preset, Machine m) {
-        List<List<Op>> alphabet = preset.alphabet();
+    private static void everyKind(List<List<Op>> alphabet, Machine m) {
         for (int i = 0; i < alphabet.size(); i++) {
             OpKind kind = Ops.KINDS.get(i);
             Map<Integer, Rejection> hopeless = new HashMap<>();
@@ -63,7 +63,7 @@ class RejectionScopeTest {
                 Rejection no = op.guard(m);
                 if (no == null) {
                     enabled.add(subject);
-                } else if (subject >= 0 && RejectionScope.coversAll(kind, op, no)) {
+                } else if (subject >= 0 && RejectionScope.of(kind, op).contains(no)) {
                     hopeless.put(subject, no);
                 }
             }
@@ -75,7 +75,7 @@ class RejectionScopeTest {
     @Test
     void mostKindsOfTheCoreCanBeHopeless() {
         long scoped = Ops.KINDS.stream()
-                .filter(kind -> kind.rejections().stream().anyMatch(no -> RejectionScope.coversAll(kind, no)))
+                .filter(kind -> kind.rejections().stream().anyMatch(RejectionScope.of(kind)::contains))
                 .count();
         assertThat(scoped).isGreaterThan(Ops.KINDS.size() * 3L / 4);
     }

@@ -210,7 +210,9 @@ final class PairExpander extends MachineExpander {
         encode(after);
         int own = bits.words();
         int length = own + state.packedWords();
-        words = words.length < length ? Arrays.copyOf(words, 2 * length) : words;
+        if (words.length < length) {
+            words = Arrays.copyOf(words, 2 * length);
+        }
         System.arraycopy(bits.array(), 0, words, 0, own);
         try {
             state.pack(words, own);

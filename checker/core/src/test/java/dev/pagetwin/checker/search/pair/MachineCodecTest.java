@@ -51,23 +51,16 @@ class MachineCodecTest {
 
     @ParameterizedTest
     @MethodSource("presets")
-    void encodingRoundTrips(Preset preset) {
+    void encodingRoundTripsAndIsOneToOne(Preset preset) {
         MachineCodec codec = new MachineCodec(preset.bounds());
-        for (Machine machine : walked(preset, 3, 300)) {
-            long[] words = encode(codec, machine);
-            assertThat(words.length).isLessThanOrEqualTo((codec.mostBits() + 63) / 64);
-            assertThat(decode(codec, words, 0, words.length)).isEqualTo(machine);
-        }
-    }
-
-    @ParameterizedTest
-    @MethodSource("presets")
-    void equalMachinesAreEqualBitsAndTheOtherWayRound(Preset preset) {
-        MachineCodec codec = new MachineCodec(preset.bounds());
+        int mostWords = (codec.mostBits() + 63) / 64;
         Map<Machine, String> bits = new HashMap<>();
         Map<String, Machine> machines = new HashMap<>();
         for (Machine machine : walked(preset, 3, 300)) {
-            String text = Arrays.toString(encode(codec, machine));
+            long[] words = encode(codec, machine);
+            assertThat(words.length).isLessThanOrEqualTo(mostWords);
+            assertThat(decode(codec, words, 0, words.length)).isEqualTo(machine);
+            String text = Arrays.toString(words);
             assertThat(bits.merge(machine, text, (old, now) -> old)).isEqualTo(text);
             assertThat(machines.merge(text, machine, (old, now) -> old)).isEqualTo(machine);
         }

@@ -126,11 +126,12 @@ public record CallRow(
         }
 
         public int in(Set<Condition> program) {
-            return cases.stream()
-                    .filter(one -> program.containsAll(one.getKey()))
-                    .mapToInt(Map.Entry::getValue)
-                    .findFirst()
-                    .orElse(0);
+            for (Map.Entry<List<Condition>, Integer> one : cases) {
+                if (program.containsAll(one.getKey())) {
+                    return one.getValue();
+                }
+            }
+            return 0;
         }
     }
 

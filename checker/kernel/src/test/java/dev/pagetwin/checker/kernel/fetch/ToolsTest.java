@@ -22,8 +22,6 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is tried before it is used. The mirror is empty, so that every attempt to fetch fails. */
 class ToolsTest {
@@ -88,9 +86,15 @@ class ToolsTest {
     }
 
     /** The stand-in for QEMU loads the plugin, and exits with the version of the interface that it offers. */
-    @ParameterizedTest
-    @CsvSource({"10.0.13, 4", "11.0.1, 4", "11.1.3, 7"})
-    void thePluginOffersTheInterfaceOfItsQemu(String release, int expected) {
+    @Test
+    void thePluginOffersTheInterfaceOfItsQemu() {
+        // One cache, so that the plugin is compiled once.
+        assertInterface("10.0.13", 4);
+        assertInterface("11.0.1", 4);
+        assertInterface("11.1.3", 7);
+    }
+
+    private void assertInterface(String release, int expected) {
         installed("cc");
         String source = """
                 #include <dlfcn.h>

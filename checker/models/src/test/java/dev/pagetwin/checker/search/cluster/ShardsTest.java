@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -87,16 +88,19 @@ class ShardsTest {
         public void close() {}
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3, 8})
-    void aHuntCatchesTheSame(int shards) throws IOException {
+    @Test
+    void aHuntCatchesTheSame() throws IOException {
         for (String id : List.of("unuse-forgets-restore", "cow-reuses-shared-page", "free-keeps-flag")) {
             SeededBug bug = DesignName.named(id);
             for (long steps : new long[] {1, 150, 20_000}) {
                 Hunt.Detected here = new Hunt(5).bug(bug, Compare.STATE, Limit.ofSteps(steps), Progress.NONE);
-                Hunt.Detected there =
-                        new ShardedHunt(new Copies(shards), 5).bug(bug, Compare.STATE, steps, Progress.NONE);
-                assertThat(there).as("%s in %s steps", id, steps).isEqualTo(here);
+                for (int shards : new int[] {1, 3, 8}) {
+                    Hunt.Detected there =
+                            new ShardedHunt(new Copies(shards), 5).bug(bug, Compare.STATE, steps, Progress.NONE);
+                    assertThat(there)
+                            .as("%s in %s steps, %s shards", id, steps, shards)
+                            .isEqualTo(here);
+                }
             }
         }
     }
