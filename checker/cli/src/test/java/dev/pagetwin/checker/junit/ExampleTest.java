@@ -7,6 +7,7 @@ import dev.pagetwin.checker.cli.Ran;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.impl.arch.ArchHooks;
 import example.SlotTags;
+import example.StaticCounter;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -70,6 +71,26 @@ class ExampleTest {
     void aDesignThatIsRightPasses(@TempDir Path temp) {
         assertThat(Jqwik.run(Correct.class, "randomRunsAgree", temp).failure()).isNull();
         assertThat(Jqwik.run(Correct.class, "everyStateAgrees", temp).failure()).isNull();
+    }
+
+    @Test
+    void exhaustiveSearchIsSkippedWithoutSnapshots(@TempDir Path temp) {
+        Jqwik.Result result = Jqwik.run(WithStaticState.class, "everyStateAgrees", temp);
+        assertThat(result.skipped()).isTrue();
+        assertThat(result.failure()).contains("canSave");
+    }
+
+    @Test
+    void aFailureFromStaticStateGetsNoFileThatWouldPass(@TempDir Path temp) {
+        assertThat(Jqwik.run(WithStaticState.class, "randomRunsAgree", temp).failure())
+                .contains("no counterexample was written", "static state");
+    }
+
+    static class WithStaticState extends LockstepContract {
+        @Override
+        protected Class<? extends ArchHooks> design() {
+            return StaticCounter.class;
+        }
     }
 
     @Test

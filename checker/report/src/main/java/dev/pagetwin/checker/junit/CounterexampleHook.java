@@ -1,11 +1,17 @@
 package dev.pagetwin.checker.junit;
 
 import dev.pagetwin.checker.cex.Counterexample;
+import dev.pagetwin.checker.design.DesignException;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.RandomSearch;
-import dev.pagetwin.checker.twin.Run;
+import dev.pagetwin.checker.shrink.FailureIdentity;
+import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Twin;
-import java.util.Objects;
+import dev.pagetwin.spec.op.Op;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -15,43 +21,69 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Finishes a divergence that jqwik has shrunk: minimises it, writes the counterexample, and names the file in the
- * property's failure. Leaves every other result alone. jqwik loads this class as a service, so a test need not name it.
+ * property's failure. Also fails a property that runs none of its chains.
+ * jqwik loads this class as a service, so a test need not name it.
  */
 public final class CounterexampleHook implements AroundPropertyHook {
-    private static final ThreadLocal<@Nullable PropertyLifecycleContext> PROPERTY = new ThreadLocal<>();
-
-    /** Whether this thread runs a property. A chain from {@code sample()} may run elsewhere, without statistics. */
-    static boolean inProperty() {
-        return PROPERTY.get() != null;
-    }
-
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
-        PROPERTY.set(context);
-        PropertyExecutionResult result = property.executeAndFinally(PROPERTY::remove);
-        if (!(result.throwable().orElse(null) instanceof DivergenceError error)) {
+        ChainStatistics statistics = new ChainStatistics();
+        ChainStatistics.CURRENT.set(statistics);
+        PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
+        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
+            return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
+        }
+        Throwable thrown = result.throwable().orElse(null);
+        DivergenceError error = divergenceIn(thrown);
+        if (thrown == null || error == null) {
             return result;
         }
         String name = context.containerClass().getName() + "."
                 + context.targetMethod().getName();
-        return result.mapToFailed(
-                finish(error, name, Long.parseLong(result.seed().orElseThrow())));
+        AssertionError finished =
+                finish(error, name, Long.parseLong(result.seed().orElseThrow()));
+        if (thrown != error) {
+            finished.addSuppressed(thrown);
+        }
+        return result.mapToFailed(finished);
+    }
+
+    private static @Nullable DivergenceError divergenceIn(@Nullable Throwable thrown) {
+        Set<Throwable> seen = new HashSet<>();
+        for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
+            if (cause instanceof DivergenceError error) {
+                return error;
+            }
+        }
+        return null;
     }
 
     private static AssertionError finish(DivergenceError error, String name, long seed) {
         Scenario s = error.scenario;
-        Run again = Twin.run(s.preset().bounds(), s.design(), s.compare(), error.ops);
-        if (!Objects.equals(error.divergence, again.divergence())) {
-            return notRepeated(error);
-        }
-        RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
+        FailureIdentity failure = FailureIdentity.of(error.divergence);
         try {
-            Counterexample cex = new Hunt(seed).chain(s.design(), s.compare(), found, s.allowed());
-            return FailureReport.write(cex, s.design(), s.reports(), name);
-        } catch (RuntimeException e) {
+            if (!repeats(s, error.ops, failure)) {
+                return notRepeated(error);
+            }
+            Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
+            RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
+            Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
+            return repeats(s, cex.ops(), failure)
+                    ? FailureReport.write(cex, s.design(), s.reports(), name)
+                    : notRepeated(error);
+        } catch (DesignException | RuntimeException e) {
             // The divergence matters more than its file.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
         }
+    }
+
+    /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
+    private static boolean repeats(Scenario s, List<Op> ops, FailureIdentity failure) throws DesignException {
+        Design fresh = s.design() instanceof UserDesign own
+                ? UserDesign.load(own.className(), FailureReport.classpath(own))
+                : s.design();
+        return failure.keeps(
+                Twin.run(s.preset().bounds(), fresh, s.compare(), ops).divergence());
     }
 
     private static AssertionError notRepeated(DivergenceError error) {

@@ -65,7 +65,10 @@ final class FailureReport {
     private static String replay(Counterexample cex, Path file, Design design) {
         String command = "to replay: pagetwin replay " + quoted(file.toString());
         if (design instanceof UserDesign own) {
-            return command + " --design " + quoted(own.className()) + classpath(own);
+            return command + " --design " + quoted(own.className())
+                    + classpath(own).stream()
+                            .map(path -> " --classpath " + quoted(path.toString()))
+                            .collect(Collectors.joining());
         }
         return cex.bug() != null || Designs.ALL.contains(design)
                 ? command
@@ -73,7 +76,7 @@ final class FailureReport {
     }
 
     /** The design's own directory or jar, and the other classes of the user's build, which it may use. */
-    private static String classpath(UserDesign design) {
+    static List<Path> classpath(UserDesign design) {
         Path here = Path.of("").toAbsolutePath();
         Stream<Path> directories = Stream.of(
                         System.getProperty("java.class.path").split(File.pathSeparator))
@@ -84,8 +87,7 @@ final class FailureReport {
                 .map(path -> path.toAbsolutePath().normalize())
                 .map(path -> path.startsWith(here) && !path.equals(here) ? here.relativize(path) : path)
                 .distinct()
-                .map(path -> " --classpath " + quoted(path.toString()))
-                .collect(Collectors.joining());
+                .toList();
     }
 
     private static String quoted(String word) {

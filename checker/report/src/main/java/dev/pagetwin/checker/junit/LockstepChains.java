@@ -7,7 +7,6 @@ import dev.pagetwin.checker.search.pair.PairModelSource;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Observer;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.spec.op.Op;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
@@ -101,9 +99,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * @throws BadInput if there is no preset
      */
     public static LockstepChains of(Design design, List<Preset> presets) {
-        if (presets.isEmpty()) {
-            throw new BadInput("presets: found none, expected at least one; see pagetwin list presets");
-        }
+        requireSome(presets);
         return new LockstepChains(
                 design,
                 presets.stream()
@@ -121,7 +117,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         for (String name : names) {
             Set<OpKind> kinds = kindsNamed(name);
             if (operations().stream().flatMap(ops -> ops.kinds().stream()).noneMatch(kinds::contains)) {
-                throw new BadInput("operation: found '" + name + "', expected one that the presets enable");
+                throw new BadInput("operation: found '" + name
+                        + "', expected one that the presets and earlier restrictions allow");
             }
         }
         Set<OpKind> kinds = kindsNamed(names);
@@ -161,7 +158,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /**
      * Makes jqwik's coverage check fail the property if an operation never took effect, or a preset got no chain.
-     * Without this, it fails only if no step at all took effect.
+     * Without this, it fails only if no step at all took effect. jqwik counts all chains of a property together.
      */
     public LockstepChains withFullCoverage() {
         LockstepChains copy = copy();
@@ -197,16 +194,20 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         RandomGenerator<Operations> anyPreset = Arbitraries.of(operations()).generator(genSize);
-        ChainStatistics statistics = new ChainStatistics(fullCoverage ? operations() : List.of());
+        ChainStatistics statistics = ChainStatistics.CURRENT.get();
+        if (fullCoverage && statistics != null) {
+            operations().forEach(statistics::require);
+        }
         return random -> {
+            if (statistics != null) {
+                statistics.chainDrawn();
+            }
             Operations chosen = anyPreset.next(random).value();
             Scenario scenario = new Scenario(design, chosen.preset(), compare, allowed, reports);
             List<Op> generated = chosen.chain(random, maxSteps);
-            Supplier<Observer> counter = () ->
-                    fullCoverage || CounterexampleHook.inProperty() ? statistics.start(chosen.preset()) : Observer.NONE;
             AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
             return new ShrinkableSteps(generated)
-                    .map(ops -> new TwinChain(scenario, ops, ops == generated ? counter : null, firstFailure));
+                    .map(ops -> new TwinChain(scenario, ops, ops != generated, firstFailure));
         };
     }
 
@@ -234,7 +235,14 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         }
     }
 
+    private static void requireSome(List<?> presets) {
+        if (presets.isEmpty()) {
+            throw new BadInput("presets: found none, expected at least one; see pagetwin list presets");
+        }
+    }
+
     static List<Preset> presetsNamed(List<String> names) {
+        requireSome(names);
         List<Preset> presets = new ArrayList<>();
         for (String name : names) {
             if (!presets.addAll(Presets.family(name))) {

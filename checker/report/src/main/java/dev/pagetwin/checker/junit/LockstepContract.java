@@ -15,21 +15,17 @@ import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
-import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
-import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
-import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.state.ActionChain;
 import org.opentest4j.TestAbortedException;
 
@@ -62,7 +58,7 @@ public abstract class LockstepContract {
         return FailureReport.DEFAULT_DIRECTORY;
     }
 
-    /** The chains of {@link #randomRunsAgree}. Override it to restrict their operations or to require coverage. */
+    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. */
     protected LockstepChains chains() {
         return LockstepChains.of(design(), presets().toArray(String[]::new)).reportingTo(reports());
     }
@@ -74,14 +70,21 @@ public abstract class LockstepContract {
     }
 
     /** The design agrees with the specification in every reachable state. Skipped unless it supports snapshots. */
-    @Property(generation = GenerationMode.EXHAUSTIVE, shrinking = ShrinkingMode.OFF)
-    public void everyStateAgrees(@ForAll("chosen") String name) throws IOException {
+    @Example
+    public void everyStateAgrees() throws IOException {
         Design made = LockstepChains.load(design());
-        Preset preset = PairModelSource.fitting(Presets.get(name), made);
+        for (Preset preset : LockstepChains.presetsNamed(presets())) {
+            explore(made, PairModelSource.fitting(preset, made));
+        }
+    }
+
+    private void explore(Design made, Preset preset) throws IOException {
         if (!made.boot(preset.bounds()).canSnapshot()) {
             throw new TestAbortedException(made.name() + " cannot save its state: see ArchHooks.canSave");
         }
-        ExplorationResult all = Exploration.of(Question.all(preset, made, false), Options.defaults());
+        Heartbeat progress = Heartbeat.start("exploring " + preset.name());
+        ExplorationResult all = Exploration.of(
+                Question.all(preset, made, false), Options.defaults().withStop(progress));
         List<Op> failing = all.failing();
         if (failing != null) {
             Counterexample cex = Hunt.shortest(made, null, preset, failing);
@@ -89,7 +92,7 @@ public abstract class LockstepContract {
         }
         if (!all.isExhausted()) {
             throw new AssertionError(
-                    name + " was not exhausted: " + all.outcome().reason());
+                    preset.name() + " was not exhausted: " + all.outcome().reason());
         }
     }
 
@@ -123,12 +126,6 @@ public abstract class LockstepContract {
             }
             return files;
         }
-    }
-
-    /** One of the presets. */
-    @Provide
-    protected Arbitrary<String> chosen() {
-        return Arbitraries.of(LockstepChains.presetsNamed(presets())).map(Preset::name);
     }
 
     /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */

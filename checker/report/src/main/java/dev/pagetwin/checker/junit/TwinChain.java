@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -21,7 +20,7 @@ import org.opentest4j.TestAbortedException;
 final class TwinChain implements ActionChain<Twin> {
     private final Scenario scenario;
     private final List<Op> ops;
-    private final @Nullable Supplier<Observer> statistics;
+    private final boolean shrunk;
     private final AtomicReference<@Nullable Object> firstFailure;
     private final List<Consumer<? super Twin>> peekers = new ArrayList<>();
     private final List<Invariant> invariants = new ArrayList<>();
@@ -33,23 +32,21 @@ final class TwinChain implements ActionChain<Twin> {
     /**
      * Creates a chain that has not run.
      *
-     * @param statistics starts counting a run's steps; null for a chain that shrinking made
+     * @param shrunk whether shrinking made it
      * @param firstFailure shared by a generated chain and all that it shrinks to
      */
-    TwinChain(
-            Scenario scenario,
-            List<Op> ops,
-            @Nullable Supplier<Observer> statistics,
-            AtomicReference<@Nullable Object> firstFailure) {
+    TwinChain(Scenario scenario, List<Op> ops, boolean shrunk, AtomicReference<@Nullable Object> firstFailure) {
         this.scenario = scenario;
         this.ops = ops;
-        this.statistics = statistics;
+        this.shrunk = shrunk;
         this.firstFailure = firstFailure;
     }
 
     @Override
     public Twin run() {
-        Observer observer = statistics == null ? Observer.NONE : statistics.get();
+        // Runs after a failure belong to its shrinking.
+        ChainStatistics statistics = firstFailure.get() == null ? ChainStatistics.CURRENT.get() : null;
+        Observer observer = statistics == null ? Observer.NONE : statistics.start(scenario.preset());
         Twin twin = new Twin(scenario.preset().bounds(), scenario.design(), scenario.compare(), observer);
         last = twin;
         state = RunningState.RUNNING;
@@ -97,7 +94,7 @@ final class TwinChain implements ActionChain<Twin> {
      * it instead would make jqwik try every shorter chain that has the other bug.
      */
     private boolean counts(Object failure) {
-        return firstFailure.compareAndSet(null, failure) || statistics != null || failure.equals(firstFailure.get());
+        return firstFailure.compareAndSet(null, failure) || !shrunk || failure.equals(firstFailure.get());
     }
 
     @Override

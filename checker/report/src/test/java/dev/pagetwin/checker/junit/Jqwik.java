@@ -20,8 +20,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 public final class Jqwik {
     private Jqwik() {}
 
-    /** A property's failure message, or null if it passed, and all that jqwik reported. */
-    public record Result(String failure, String report) {}
+    /** Why a property failed or was skipped, or null if it passed, and all that jqwik reported. */
+    public record Result(boolean skipped, String failure, String report) {}
 
     /** Runs the public method of that name. jqwik remembers a failure in {@code directory}. */
     public static Result run(Class<?> test, String property, Path directory) {
@@ -57,6 +57,8 @@ public final class Jqwik {
         LauncherFactory.create().execute(request, listener);
         assertThat(results).hasSize(1);
         return new Result(
-                results.get(0).getThrowable().map(e -> "" + e.getMessage()).orElse(null), report.toString());
+                results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
+                results.get(0).getThrowable().map(e -> "" + e.getMessage()).orElse(null),
+                report.toString());
     }
 }

@@ -222,6 +222,34 @@ class LockstepChainsTest {
     }
 
     @Test
+    void aWrappedDivergenceGetsItsFile() {
+        run("fixedSeed", buggy(PRESET), chain -> {
+            try {
+                chain.run();
+            } catch (AssertionError e) {
+                throw new IllegalStateException("the user's context", e);
+            }
+        });
+        assertThat(file()).exists();
+    }
+
+    @Test
+    void aPropertyThatRunsNoChainFails() {
+        assertThat(run("fixedSeed", buggy(PRESET), chain -> {}).failure()).startsWith("no step ran");
+    }
+
+    @Test
+    void aFailureBeforeTheFirstStepIsReported() {
+        Consumer<Twin> never = twin -> assertThat(twin).isNull();
+        assertThat(run(
+                                "fixedSeed",
+                                buggy(PRESET),
+                                chain -> chain.withInvariant(never).run())
+                        .failure())
+                .startsWith("invariant 1 fails after 0 steps");
+    }
+
+    @Test
     void aSampleRunsOutsideAProperty() {
         ActionChain<Twin> chain = LockstepChains.of("mte", "tiny-swap").sample();
         assertThat(chain.running()).isEqualTo(ActionChain.RunningState.NOT_RUN);
