@@ -322,9 +322,12 @@
             <!-- A module leaves its tests to dev if dev is part of this build, and else runs them itself. Each JVM would
               compile the specification and the checker again, which takes longer than most modules' tests. -->
             <skip>${dollar}{session.projectMap(dev.pagetwin:pagetwin-dev:${project.version}).properties(runsAllTests)}</skip>
-            <!-- Most tests end before more inlining pays. Nearly all objects die young. -->
-            <argLine>-Duser.language=en -Dfile.encoding=UTF-8 -XX:MaxInlineSize=20 -XX:FreqInlineSize=60
-              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off</argLine>
+            <!-- Most tests end before more inlining pays. Nearly all objects die young. A long run collects
+              garbage at each save, only to report its heap. -->
+            <argLine>-Duser.language=en -Dfile.encoding=UTF-8
+              -XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
+              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
+              -XX:+DisableExplicitGC</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>

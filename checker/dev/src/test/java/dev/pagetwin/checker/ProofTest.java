@@ -164,6 +164,8 @@ public class ProofTest {
                         "-J-Xmn600m",
                         "-J-XX:MaxInlineSize=20",
                         "-J-XX:FreqInlineSize=60",
+                        "-J-XX:InlineSmallCode=500",
+                        "-J-XX:MaxInlineLevel=6",
                         "-proc:only",
                         "-cp",
                         classPath,

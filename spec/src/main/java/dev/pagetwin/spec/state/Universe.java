@@ -1,5 +1,6 @@
 package dev.pagetwin.spec.state;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
@@ -7,25 +8,26 @@ import java.util.stream.IntStream;
 
 /** The interned ids of one type. */
 final class Universe<K extends Id> {
-    private final List<K> all;
+    private final K[] all;
 
     /** Copies, because iterating over a sublist is slower. */
     private final AtomicReferenceArray<List<K>> firsts;
 
+    @SuppressWarnings("unchecked") // an array of a type variable cannot be made; this one never leaves the class
     Universe(int count, IntFunction<K> id) {
-        all = IntStream.range(0, count).mapToObj(id).toList();
+        all = (K[]) IntStream.range(0, count).mapToObj(id).toArray(Id[]::new);
         firsts = new AtomicReferenceArray<>(count + 1);
     }
 
     K of(int index) {
-        return all.get(index);
+        return all[index];
     }
 
     /** The first {@code count} ids, in order: the same list each time. */
     List<K> first(int count) {
         List<K> known = firsts.get(count);
         if (known == null) {
-            known = List.copyOf(all.subList(0, count));
+            known = List.copyOf(Arrays.asList(all).subList(0, count));
             firsts.set(count, known);
         }
         return known;

@@ -247,7 +247,7 @@ class CommandsTest {
             // The replay command is not wrapped, as it has to survive copying.
             assertThat(ran.out().lines())
                     .as("%s", file)
-                    .allMatch(line -> line.length() <= Wrap.WIDTH || line.startsWith("  pagetwin replay --kernel "));
+                    .allMatch(line -> line.length() <= Wrap.WIDTH || line.startsWith("  pagetwin replay --"));
             assertThat(ran.out())
                     .contains(
                             file.getParent().endsWith("syscalls")

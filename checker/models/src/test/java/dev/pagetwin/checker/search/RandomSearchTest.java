@@ -9,6 +9,8 @@ import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Run;
 import dev.pagetwin.checker.twin.Twin;
 import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
@@ -21,10 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RandomSearchTest {
     private static final long STEPS = 3_000;
 
-    /**
-     * The presets together cover every operation and every property's precondition, so no check is vacuous. In each,
-     * most steps are enabled.
-     */
+    /** The presets together cover every operation and every property's precondition, so no check is vacuous. */
     @Test
     void everyOperationAndEveryPreconditionIsReachedOverThePresets() {
         Coverage all = new Coverage();
@@ -32,11 +31,6 @@ class RandomSearchTest {
             RandomSearch search = new RandomSearch(preset, Designs.reference(), Compare.STATE);
             assertThat(search.run(2, Limit.ofSteps(STEPS), Progress.NONE)).isNull();
             assertThat(search.coverage().steps()).isEqualTo(STEPS);
-            assertThat(search.coverage().operations().values().stream()
-                            .mapToLong(Coverage.Counts::rejections)
-                            .sum())
-                    .as("rejected steps in %s", preset.name())
-                    .isLessThan(STEPS / 5);
             all.add(search.coverage());
         }
         assertThat(all.operations())
@@ -50,10 +44,9 @@ class RandomSearchTest {
     void sameSeedGivesTheSameTraceAndAnotherSeedAnother() {
         for (Preset preset : Presets.ALL) {
             Machine boot = Machine.boot(preset.bounds());
-            Generator generator = new Generator(preset);
-            List<Op> trace = generator.trace(boot, 7);
+            List<Op> trace = new Generator(preset).trace(boot, 7);
             assertThat(new Generator(preset).trace(boot, 7)).isEqualTo(trace);
-            assertThat(generator.trace(boot, 8)).isNotEqualTo(trace);
+            assertThat(new Generator(preset).trace(boot, 8)).isNotEqualTo(trace);
         }
     }
 
@@ -70,6 +63,27 @@ class RandomSearchTest {
                 Run again = Twin.run(preset.bounds(), bug.design(), Compare.RESULTS, found.ops());
                 assertThat(again.divergence()).isEqualTo(found.divergence());
             }
+        }
+    }
+
+    @Test
+    void mostStepsAreEnabled() {
+        for (Preset preset : Presets.ALL) {
+            Machine boot = Machine.boot(preset.bounds());
+            Generator generator = new Generator(preset);
+            int rejected = 0;
+            int steps = 0;
+            for (int seed = 0; seed < 100; seed++) {
+                Machine m = boot;
+                Generator.RandomRun randomRun = generator.randomRun(seed);
+                for (int i = 0; i < randomRun.length(); i++) {
+                    Outcome outcome = randomRun.next(m).apply(m);
+                    rejected += outcome.result() instanceof Result.Rejected ? 1 : 0;
+                    steps++;
+                    m = outcome.machine();
+                }
+            }
+            assertThat(rejected).as(preset.name()).isLessThan(steps / 5);
         }
     }
 }

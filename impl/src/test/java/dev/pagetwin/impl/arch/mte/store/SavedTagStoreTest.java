@@ -45,10 +45,15 @@ class SavedTagStoreTest {
     private static byte[] tags(Random random, int size) {
         byte[] packed = new byte[size];
         int borders = 1 << random.nextInt(9);
-        for (int i = 0; i < borders; i++) {
+        // From the end, so that each byte is written once.
+        for (int i = 0, end = size; i < borders; i++) {
             int from = random.nextInt(size);
+            if (from >= end) {
+                continue;
+            }
             int pair = random.nextInt(3) == 0 ? 0 : random.nextInt(16) * 0x11;
-            Arrays.fill(packed, from, size, (byte) (random.nextInt(20) == 0 ? random.nextInt() : pair));
+            Arrays.fill(packed, from, end, (byte) (random.nextInt(20) == 0 ? random.nextInt() : pair));
+            end = from;
         }
         return packed;
     }
