@@ -200,8 +200,9 @@ public final class OpKind {
             if (type() == boolean.class) {
                 return name().equals("uneven") && b.order() < 3 ? List.of(false) : List.of(false, true);
             }
-            if (type().isEnum()) {
-                return Arrays.asList(constants());
+            Object[] constants = type().getEnumConstants();
+            if (constants != null) {
+                return Arrays.asList(constants);
             }
             return switch (name()) {
                 case "len", "size" -> IntStream.rangeClosed(1, b.vas()).boxed().toList();
@@ -217,14 +218,6 @@ public final class OpKind {
                 case "data" -> IntStream.range(0, b.data()).boxed().toList();
                 default -> throw new IllegalStateException("no domain for " + name());
             };
-        }
-
-        private Object[] constants() {
-            Object[] constants = type().getEnumConstants();
-            if (constants == null) {
-                throw new IllegalStateException(name() + " is not an enum");
-            }
-            return constants;
         }
 
         private List<? extends Id> ids(Bounds b) {

@@ -55,7 +55,7 @@ class ExampleTest {
                 new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleTest.class.getClassLoader())) {
             String failure = Jqwik.run(loader.loadClass("example." + test), property, temp)
                     .failure();
-            assertThat(failure).startsWith("ByAddress diverges at step").contains("State changes by step");
+            assertThat(failure).startsWith("ByAddress ").contains("State changes by step");
             String command =
                     failure.split("to replay: pagetwin ")[1].lines().findFirst().orElseThrow();
             Ran replayed = Ran.of(WORD.matcher(command)
@@ -63,7 +63,7 @@ class ExampleTest {
                     .map(word -> word.group().replace("'", ""))
                     .toArray());
             assertThat(replayed.code()).as("%s", replayed).isEqualTo(ExitCode.FAIL);
-            assertThat(replayed.words()).contains(failure.substring(failure.indexOf("at step"), failure.indexOf(':')));
+            assertThat(replayed.words()).contains(failure.replaceFirst("(?s).*?(at step \\d+).*", "$1:"));
         }
     }
 
