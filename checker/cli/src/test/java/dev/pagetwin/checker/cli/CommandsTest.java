@@ -247,7 +247,8 @@ class CommandsTest {
             // The replay command is not wrapped, as it has to survive copying.
             assertThat(ran.out().lines())
                     .as("%s", file)
-                    .allMatch(line -> line.length() <= Wrap.WIDTH || line.startsWith("  pagetwin replay --"));
+                    .allMatch(line ->
+                            line.length() <= Wrap.WIDTH || line.matches("  pagetwin replay --(kernel|linux) .*"));
             assertThat(ran.out())
                     .contains(
                             file.getParent().endsWith("syscalls")
