@@ -75,10 +75,10 @@ public enum Arg {
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
     KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
     /**
-     * The program may make calls and races that the specification does not define. What it reads is not judged, but
-     * the kernel must not crash, stall or leak.
+     * The program may make calls and races that the specification does not define. Only {@link Compatibility} judges
+     * what it reads. The kernel must not crash, stall or leak.
      */
-    UNCHECKED("reads are not judged; crashes, stalls and leaks are"),
+    UNCHECKED("reads are judged only against the base; crashes and leaks count"),
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
     /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */

@@ -169,7 +169,7 @@ public enum CallType {
         return args.contains(arg);
     }
 
-    /** Whether the call must leave all data, tags and VMAs as they are, and may return anything. */
+    /** Whether the call must leave all data, tags and VMAs as they are, and only {@link Compatibility} limits its result. */
     public boolean invisible() {
         return rule.judge() == Rule.INVISIBLE.judge();
     }

@@ -50,7 +50,7 @@ public final class Violation extends Exception {
                         + text(expected));
     }
 
-    private static String text(Observation.Fault fault) {
+    static String text(Observation.Fault fault) {
         return switch (fault) {
             case NONE -> "no fault";
             case SIGSEGV, SIGBUS -> fault.name();

@@ -82,7 +82,7 @@ final class CheckCommand extends Command {
             description = "Directory for new counterexamples. Default: the current one.")
     private Path out = Path.of("");
 
-    @Option(names = "--verbose", description = "Print coverage tables.")
+    @Option(names = "--verbose", description = "Print coverage tables, or the complete report of a kernel.")
     private boolean verbose;
 
     @Option(names = "--races", description = "Print which operations raced with which.")

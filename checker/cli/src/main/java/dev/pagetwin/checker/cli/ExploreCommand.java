@@ -57,7 +57,7 @@ final class ExploreCommand extends Command {
             description = "For a kernel: start only from this kind of memory, such as shmem. Repeatable.")
     private List<String> roots = new ArrayList<>();
 
-    @Option(names = "--verbose", description = "For a kernel: print the whole summary and every change.")
+    @Option(names = "--verbose", description = "For a kernel: print the complete report.")
     private boolean verbose;
 
     @Option(names = "--bug", paramLabel = "BUG", description = "Search for this seeded bug and ignore other failures.")

@@ -66,8 +66,8 @@ final class TargetOptions {
         if (!(command instanceof CheckCommand)) {
             command.reject("outside check", "--fail-fast");
         }
-        if (!(command instanceof CheckCommand || command instanceof ExploreCommand)) {
-            command.reject("outside check and explore", "--no-functional-change");
+        if (command instanceof ShrinkCommand) {
+            command.reject("in shrink", "--no-functional-change");
         }
     }
 

@@ -97,9 +97,9 @@ class CheckLinuxTest {
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
-                .contains("known WARNING in old_bug (same-on-base)", "1 of 1 changed line ran")
-                .containsPattern("PASS: some calls in 22 states at depth 1; \\d+ transitions ran the patch; no "
-                        + "behaviour change in the \\d+ transitions compared$");
+                .contains("WARNING in old_bug (same-on-base: the base fails in the same way)");
+        assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
+        assertThat(directory.resolve("new/pagetwin-report.txt")).content().contains("some calls in 22 states at depth 1", "left out");
     }
 
     @Test
@@ -165,6 +165,46 @@ class CheckLinuxTest {
         assertThat(without.code()).as("%s", without).isEqualTo(ExitCode.PASS);
     }
 
+    private Ran replay(Object... more) {
+        return linux.run(directory, "replay", Stream.concat(Stream.of("--patch=series.mbox", "--fail-under=0"), Stream.of(more)).toArray());
+    }
+
+    @Test
+    void aSignalThatOnlyUncheckedProgramsGetFailsUnlessItIsIntended() {
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch("mm: reserve less", "fork", seed("sigbus on setup pool=tight, fork, store")) + patch("mm: count", "mmap", HARMLESS));
+        String options = "--patch=series.mbox --root=hugetlb-forked --depth=1 --out=new";
+        Ran ran = linux.run(directory, "explore", (Object[]) options.split(" "));
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).contains("First failing patch: 1/2").endsWith("FAIL: found 1 new failure: spurious SIGBUS");
+
+        Path cex = written().get(0);
+        assertThat(replay(cex).code()).isEqualTo(ExitCode.FAIL);
+        assertThat(linux.run(directory, "replay", cex).code()).isEqualTo(ExitCode.PASS);
+        for (int run = 0; run < 2; run++) {
+            Ran accepted = linux.run(directory, "explore", (Object[]) (options + " --baseline=intended").split(" "));
+            assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
+            assertThat(accepted.words()).endsWith("1 accepted by --baseline");
+        }
+    }
+
+    @Test
+    void replayCountsAFailureThatTheFileDoesNotName() {
+        Program race = Program.parse("setup; mmap; store data=1; madvise.pageout race=1 delay=10; madvise.cold; load");
+        Path cex = directory.resolve("race.cex");
+        Output.write(cex, new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", new Finding(race, Failure.of(Failure.Kind.LOST_TAGS, 5, "none"))).print());
+        Output.write(directory.resolve("series.mbox"), patch("mm: race", "mmap", seed("lost-data on madvise.pageout race=1, load")));
+        assertThat(replay(cex).words()).contains("With another delay").endsWith("FAIL: found 1 new failure: lost data");
+        assertThat(linux.run(directory, "replay", cex).words()).containsPattern("PASS: .*tried \\d+ other values of delay");
+    }
+
+    @Test
+    void aCallWithAnotherResultHasNoCostChange() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: decline", "fork", seed("wrong-result on fork, madvise.pageout; slow 20000 on fork")));
+        assertThat(explore().words()).contains("FAIL: EINVAL from madvise.pageout").doesNotContain("costlier");
+    }
+
     private Ran explore(Object... options) {
         return linux.run(
                 directory,
@@ -187,8 +227,14 @@ class CheckLinuxTest {
         assertThat(informed.words())
                 .contains("changed after fork in root anon, forks in vmstat is +1, was 0; 1 transition")
                 .contains("caused by patch 1/2 mm: count forks")
-                .contains("dearer munmap: 240,000 instructions, was 160,000, in 4 transitions of anon")
-                .endsWith("in each of 1 state, to depth 1; 5 transitions ran the patch; 1 behaviour change");
+                .contains("costlier munmap (240,000 instructions, was 160,000)")
+                .endsWith("2 of 2 changed lines ran; 1 behaviour change");
+        assertThat(written()).hasSize(1);
+        Path cex = written().get(0);
+        assertThat(replay(cex).words()).contains("forks in vmstat is +1, and 0 on the base").endsWith("1 behaviour change");
+        assertThat(replay(cex, "--no-functional-change").code()).isEqualTo(ExitCode.FAIL);
+        assertThat(linux.run(directory, "replay", cex).words()).contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
+        assertThat(Ran.of("show", cex).words()).contains("changed forks in vmstat").doesNotContain("FAIL");
         assertThat(Files.readString(directory.resolve("report/index.html")))
                 .contains("States and calls", "munmap mm\\u003dA va\\u003d3");
 
@@ -222,7 +268,7 @@ class CheckLinuxTest {
         Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--out=new", "--html=report");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("kept private and not expanded").endsWith("no behaviour change");
+        assertThat(ran.words()).containsPattern("bugs of the base ended \\d+ transitions, \\d+ kept private").endsWith("no behaviour change");
         String page = Files.readString(directory.resolve("report/index.html"));
         JsonObject data =
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();

@@ -57,6 +57,6 @@ public record Baseline(Set<String> signatures, boolean recording) {
                 .toList();
         // The conclusion was drawn from the failures as they were.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
-        return new RunResult(tests, result.summary(), conclusion, result.json(), result.html());
+        return new RunResult(tests, result.summary(), conclusion, result.json(), result.html(), result.worstFirst());
     }
 }

@@ -13,13 +13,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
  * @param json further members of the JSON report; wall-clock figures go last, under {@code timing}
  * @param html renders the run's HTML report, given its last line; null for a table of the tests
+ * @param worstFirst whether the failures precede the summary, and the last line is never wrapped
  */
 public record RunResult(
         List<TestResult> tests,
         List<String> summary,
         String conclusion,
         JsonObject json,
-        @Nullable UnaryOperator<String> html) {
+        @Nullable UnaryOperator<String> html, boolean worstFirst) {
+    public RunResult(List<TestResult> tests, List<String> summary, String conclusion, JsonObject json, @Nullable UnaryOperator<String> html) {
+        this(tests, summary, conclusion, json, html, false);
+    }
+
     public RunResult(List<TestResult> tests, List<String> summary) {
         this(tests, summary, "", new JsonObject(), null);
     }
@@ -68,6 +73,6 @@ public record RunResult(
         }
         List<TestResult> all = new ArrayList<>(tests);
         all.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
-        return new RunResult(all, summary, "", json, html);
+        return new RunResult(all, summary, "", json, html, worstFirst);
     }
 }

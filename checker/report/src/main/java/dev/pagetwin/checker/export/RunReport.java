@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.export;
 
+import java.util.stream.Stream;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.html.RunPage;
 import dev.pagetwin.checker.report.Colours;
@@ -27,7 +28,7 @@ public record RunReport(String command, RunResult result) {
     /** Every test; if quiet, only new failures. */
     public List<String> listing(Colours paint, boolean quiet) {
         List<String> lines = new ArrayList<>();
-        result.tests().stream().filter(test -> !quiet || test.isNewFailure()).forEach(test -> add(lines, test, paint));
+        result.tests().stream().filter(test -> !quiet || test.isNewFailure()).forEach(test -> lines.addAll(lines(test, paint)));
         if (!quiet) {
             lines.addAll(result.summary());
         }
@@ -39,38 +40,39 @@ public record RunReport(String command, RunResult result) {
      * first few inconclusive tests that have more to say than the last line.
      */
     public List<String> summary(Colours paint) {
-        List<String> lines = new ArrayList<>(result.summary());
+        List<List<String>> paragraphs = new ArrayList<>();
         int others = 0;
         for (TestResult test : result.tests()) {
             if (test.isNewFailure() && (test.counterexample() != null || ++others <= FAILURES_SHOWN)) {
-                lines.add("");
-                add(lines, test, paint);
+                paragraphs.add(lines(test, paint));
             }
         }
         if (others > FAILURES_SHOWN) {
-            lines.add("and " + (others - FAILURES_SHOWN) + " more; --json lists every failure");
+            paragraphs.add(List.of("and " + (others - FAILURES_SHOWN)
+                    + (result.worstFirst() ? " more in the complete report" : " more; --json lists every failure")));
         }
         result.tests().stream()
                 .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
                 .filter(test -> !test.detail().isEmpty())
                 .limit(FAILURES_SHOWN)
-                .forEach(test -> {
-                    lines.add("");
-                    add(lines, test, paint);
-                });
-        if (!lines.isEmpty()) {
-            lines.add("");
-        }
-        return lines;
+                .forEach(test -> paragraphs.add(lines(test, paint)));
+        paragraphs.add(result.worstFirst() ? paragraphs.size() : 0, result.summary());
+        return paragraphs.stream()
+                .filter(paragraph -> !paragraph.isEmpty())
+                .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))
+                .toList();
     }
 
-    private static void add(List<String> lines, TestResult test, Colours paint) {
+    /** One test with its details. */
+    public static List<String> lines(TestResult test, Colours paint) {
+        List<String> lines = new ArrayList<>();
         lines.add(Output.oneLine(test.name()) + ":");
         Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(paint.verdict(test.verdict(), line)));
         test.detail().lines().forEach(lines::add);
         if (test.counterexample() != null) {
             lines.add("written to " + test.counterexample());
         }
+        return lines;
     }
 
     /** The members common to all targets, followed by the target's own. */
@@ -132,7 +134,8 @@ public record RunReport(String command, RunResult result) {
         }
     }
 
-    private static String page(TestResult test) {
+    /** The name of the file with a test's own HTML report. */
+    public static String page(TestResult test) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 

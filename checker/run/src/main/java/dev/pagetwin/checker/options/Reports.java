@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.options;
 
+import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.export.JunitXml;
 import dev.pagetwin.checker.export.Ktap;
 import dev.pagetwin.checker.export.RunReport;
@@ -163,7 +164,12 @@ public final class Reports {
         } else if (!command.root().quiet()) {
             command.print(report.summary(command.paint()));
         }
-        command.conclude(
-                report.result().verdict(), Output.oneLine(report.result().lastLine()));
+        Verdict verdict = report.result().verdict();
+        String last = Output.oneLine(report.result().lastLine());
+        if (report.result().worstFirst()) {
+            command.out().println(command.paint().verdict(verdict, last));
+        } else {
+            command.conclude(verdict, last);
+        }
     }
 }

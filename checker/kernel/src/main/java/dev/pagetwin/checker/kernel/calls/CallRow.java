@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.calls;
 
+import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -160,6 +161,12 @@ public record CallRow(
                 options.getOrDefault("trait", name),
                 CallType.named(options.getOrDefault("simpler", name)),
                 columns.get(5));
+    }
+
+    /** Whether the call is an access that reports this field of a granule. */
+    public boolean reads(Content.Field field) {
+        boolean readsFile = type.access() && type.takes(Arg.OFF) && !type.takes(Arg.DATA);
+        return field == Content.Field.TAG ? has(Flag.READS_TAGS) : has(Flag.READS_DATA) || readsFile;
     }
 
     public boolean has(Flag flag) {

@@ -1,5 +1,12 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.observe.Observable.Category;
@@ -35,6 +42,33 @@ public record Change(
     /** Whether only a race shows it. Its example then ends with the second call of that race. */
     public boolean inRace() {
         return example.program().uses(Arg.RACE);
+    }
+
+    Finding counterexample(Capabilities kernel) {
+        Program program = example.program();
+        Call setup = example.open() ? program.setup().with(Arg.UNCHECKED, true) : program.setup();
+        List<Call> calls = new ArrayList<>(program.calls());
+        int first = calls.size();
+        if (inRace()) {
+            first--;
+            List<Call> inSequence = calls.stream().map(call -> call.with(Arg.RACE, 0)).toList();
+            calls.addAll(example.from().root().occupancy(Alphabet.after(new Program(setup, inSequence))));
+        } else {
+            calls = Expander.whole(example.from(), example.move(kernel), true).calls();
+        }
+        Program whole = new Program(setup, calls);
+        String observable = difference.observable().toString();
+        String message = "is " + difference.now() + ", was " + difference.was();
+        return new Finding(
+                whole.defined().equals(whole) ? whole : new Program(setup.with(Arg.UNCHECKED, true), calls),
+                new Failure(Failure.Kind.CHANGE, observable, first, message, "", null, 0));
+    }
+
+    /** The observable of a {@link Kernels#counterexample} on any kernel. Null if the program fails there. */
+    public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
+        try (Subject subject = new Subject(new Subject.Image(kernel))) {
+            return subject.value(counterexample);
+        }
     }
 
     /** An observable that differs without a race differs in races too, which says nothing new. */

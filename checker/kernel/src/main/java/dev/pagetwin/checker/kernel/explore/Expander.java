@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.kernel.oracle.Regression;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
+import java.util.Set;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -86,10 +90,15 @@ final class Expander implements AutoCloseable {
         }
         Outcome outcome = tested.pauseAfter(from.path());
         Failure failure = outcome.failure();
-        if (failure == null) {
-            return outcome.paused() ? null : Result.ABANDONED;
+        if (outcome.paused()) {
+            return null;
         }
-        fail(outcome, base == null ? null : base.pauseAfter(from.path()));
+        Outcome theirs = base == null ? null : base.pauseAfter(from.path());
+        if (failure == null) {
+            addRegression(outcome, theirs);
+            return Result.ABANDONED;
+        }
+        fail(outcome, theirs);
         return failure.sensitive() ? Result.FAILED_PRIVATELY : Result.FAILED;
     }
 
@@ -100,6 +109,8 @@ final class Expander implements AutoCloseable {
         Outcome made = tested.resume(from.then(List.of(move.call())), move.open());
         Way way = way(from, move, made);
         if (job.aimed() && way.path() == 0 && made.paused()) {
+            // An earlier call may have run the patch, and have done the harm.
+            findRegression(from, from.then(List.of(move.call())), made, null);
             int[] near = IntStream.of(made.trace().blocks(index))
                     .filter(kernels.around()::get)
                     .toArray();
@@ -122,8 +133,28 @@ final class Expander implements AutoCloseable {
         if (failure != null) {
             return ended(move, way, Result.FAILED);
         }
+        findRegression(from, whole, ours, theirs);
         int[] blocks = job.checks() == Checks.JUDGE ? made.trace().blocks(index) : NO_BLOCKS;
         return passed(from, move, way, blocks, ours, ofBase == null ? theirs : null);
+    }
+
+    /** The transition goes on in any case, since the judge has yet to confirm it. {@code known} is the base's run, or null. */
+    private void findRegression(State from, Program program, Outcome ours, @Nullable Outcome known) {
+        Subject unpatched = base;
+        if (unpatched == null || !Regression.possible(ours, from.depth() < 0 ? 1 : from.path().calls().size() + 1)) {
+            return;
+        }
+        Outcome theirs = known == null && unpatched.pauseAfter(from.path()).paused()
+                ? unpatched.resume(program, ours.program().uses(Arg.UNCHECKED))
+                : known;
+        addRegression(ours, theirs);
+    }
+
+    private void addRegression(Outcome ours, @Nullable Outcome theirs) {
+        Failure regression = theirs == null ? null : Regression.between(theirs, ours);
+        if (regression != null) {
+            failures.add(new Failed(ours.program(), List.of(regression), null));
+        }
     }
 
     /**
@@ -197,7 +228,11 @@ final class Expander implements AutoCloseable {
             Trace.Cost one = ours.trace().cost(index);
             Trace.Cost other = theirs.trace().cost(index);
             CallRow row = CallTable.row(move.call().type());
-            boolean comparable = !row.has(CallRow.Flag.MACHINE_WIDE) && !row.has(CallRow.Flag.NOT_COMPARED);
+            // A call with another result has done other work.
+            boolean comparable = !row.has(CallRow.Flag.MACHINE_WIDE) && !row.has(CallRow.Flag.NOT_COMPARED)
+                    && differences.stream()
+                            .map(difference -> difference.observable().category())
+                            .noneMatch(Set.of(Observable.Category.RESULT, Observable.Category.DATA)::contains);
             if (one != null && other != null && way.path() != 0 && comparable) {
                 costs = new Transition.Costs(
                         tested.counts(from, one, now),
@@ -217,7 +252,7 @@ final class Expander implements AutoCloseable {
     /** Those differences of a transition that do not depend on when its program runs, or on which frames it gets. */
     List<Difference> lasting(Transition transition) {
         List<Difference> lasting = new ArrayList<>(transition.differences());
-        for (Subject.Disturbance disturbance : Subject.DISTURBANCES) {
+        for (Disturbance disturbance : Subject.DISTURBANCES) {
             if (base != null && !lasting.isEmpty()) {
                 Behaviour now = tested.repeat(transition.from(), transition.move(kernel), disturbance);
                 Behaviour was = base.repeat(transition.from(), transition.move(kernel), disturbance);
@@ -236,7 +271,7 @@ final class Expander implements AutoCloseable {
     boolean costLasts(Transition transition) {
         Transition.Costs first = transition.cost();
         long difference = first == null ? 0 : first.difference(Transition.Metric.INSTRUCTIONS);
-        for (Subject.Disturbance disturbance : Subject.DISTURBANCES) {
+        for (Disturbance disturbance : Subject.DISTURBANCES) {
             Trace.Cost now = tested.cost(transition, disturbance);
             Trace.Cost was = base == null ? null : base.cost(transition, disturbance);
             if (now == null

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.vm.Vm;
@@ -80,14 +81,8 @@ public final class Kernels {
         return base;
     }
 
-    /** Whether a third kernel, such as one with a part of the series, has a behaviour change too. */
-    public boolean shows(Vm.Image other, Change change) {
-        try (Subject subject = new Subject(new Subject.Image(other))) {
-            Behaviour seen =
-                    subject.repeat(change.example().from(), change.example().move(features));
-            return seen == null
-                    || !seen.value(change.difference().observable())
-                            .equals(change.difference().was());
-        }
+    /** The program and the observable of a behaviour change, for a file. See {@link Change#valueOn}. */
+    public Finding counterexample(Change change) {
+        return change.counterexample(features);
     }
 }

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.explore;
 
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
+import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.explore.Alphabet.Move;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -22,7 +25,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One kernel as it makes transitions. Not thread-safe. */
 final class Subject implements AutoCloseable {
-    /** A harmless patch changes when a program runs, and which frames it gets. So does each of these. */
     static final List<Disturbance> DISTURBANCES =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
@@ -43,17 +45,6 @@ final class Subject implements AutoCloseable {
 
     /** The counters in the state of the job. */
     private @Nullable Map<String, Long> before;
-
-    /**
-     * @param micros moves a program against the timer tick, and lets reclaim go on longer
-     * @param pages so many are allocated and freed before it
-     */
-    record Disturbance(int micros, int pages) {
-        Program earlier(Call setup) {
-            Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
-            return new Program(program.setup().with(Arg.SWAP, setup.get(Arg.SWAP)), program.calls());
-        }
-    }
 
     /** A kernel, and its counters before the first call of each root. Threads share it. */
     record Image(Vm.Image vms, Map<String, Map<String, Long>> starts) {
@@ -122,8 +113,7 @@ final class Subject implements AutoCloseable {
         if (!start.paused()) {
             return start.failure() == null ? null : start;
         }
-        Outcome outcome = resume(
-                new Program(path.setup(), whole.calls().subList(0, path.calls().size() + 1)), open);
+        Outcome outcome = resume(Slice.through(whole, path.calls().size() + 1), open);
         return outcome.paused() ? resume(whole, open) : outcome;
     }
 
@@ -168,30 +158,35 @@ final class Subject implements AutoCloseable {
     private Map<String, Long> start(Root root) {
         Map<String, Long> counters = image.starts().get(root.name());
         if (counters == null) {
-            Program program = new Program(root.setup(), List.of(COUNTERS));
-            counters = Behaviour.of(program, runner.run(program).trace(), 1, Map.of())
-                    .counters();
+            counters = countersAfter(root.setup());
             image.starts().put(root.name(), counters);
         }
         return counters;
     }
 
-    /** Makes a transition again. Null if it fails. */
+    /** Runs the counterexample of a behaviour change, and returns its observable. Null if the program fails. */
     @Nullable
-    Behaviour repeat(State from, Move move) {
-        Outcome outcome = run(null, from.path(), Expander.whole(from, move, true), move.open());
-        return outcome == null || outcome.failure() != null
+    String value(Finding change) {
+        Program whole = change.program();
+        int first = Math.max(1, change.failure().call());
+        Map<String, Long> start = countersAfter(whole.setup());
+        Outcome outcome = run(null, Slice.through(whole, first - 1), whole, false);
+        return outcome == null || outcome.failure() != null || whole.calls().isEmpty()
                 ? null
-                : behaviour(from.root(), outcome, from.path().calls().size() + 1, true);
+                : Behaviour.of(whole, outcome.trace(), first, start).value(change.failure().subject());
     }
 
-    /** The same with a disturbance. Its counters can only be compared with those of an equally disturbed run. */
+    private Map<String, Long> countersAfter(Call setup) {
+        Program program = new Program(setup, List.of(COUNTERS));
+        return Behaviour.of(program, runner.run(program).trace(), 1, Map.of()).counters();
+    }
+
+    /** Makes a transition again with a disturbance; null if it fails. Its counters can only be compared with those of an equally disturbed run. */
     @Nullable
     Behaviour repeat(State from, Move move, Disturbance disturbance) {
-        List<Call> calls = new ArrayList<>(List.of(COUNTERS, Call.of(CallType.SLEEP)));
-        int index = calls.size() + from.path().calls().size();
-        calls.addAll(Expander.whole(from, move, true).calls());
-        calls.replaceAll(call -> call.with(Arg.WAIT, call.get(Arg.WAIT) + disturbance.micros()));
+        List<Call> calls = new ArrayList<>(List.of(COUNTERS));
+        calls.addAll(disturbance.delay(Expander.whole(from, move, true)).calls());
+        int index = 2 + from.path().calls().size();
         Call setup = from.path().setup();
         Program path = new Program(setup, calls.subList(0, index));
         Outcome outcome = run(disturbance.earlier(setup), path, new Program(setup, calls), move.open());

@@ -120,6 +120,15 @@ public final class Behaviour {
         return values.getOrDefault(observable, ZERO);
     }
 
+    /** The value of the observable that prints as this text. */
+    public String value(String observable) {
+        return values.keySet().stream()
+                .filter(one -> one.toString().equals(observable))
+                .map(one -> value(one))
+                .findFirst()
+                .orElse(ZERO);
+    }
+
     private void add(PageState state) {
         pages.add(state);
         String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
@@ -147,11 +156,10 @@ public final class Behaviour {
         CallRow row = CallTable.row(call.type());
         int granule = call.get(Arg.GRANULE);
         List<String> parts = new ArrayList<>();
-        if (row.has(CallRow.Flag.READS_DATA)
-                || call.type().takes(Arg.OFF) && !call.type().takes(Arg.DATA)) {
+        if (row.reads(Content.Field.DATA)) {
             parts.add("data " + access.content().get(Content.Field.DATA, granule));
         }
-        if (row.has(CallRow.Flag.READS_TAGS)) {
+        if (row.reads(Content.Field.TAG)) {
             parts.add("tag " + access.content().get(Content.Field.TAG, granule));
         }
         return parts.isEmpty() ? "done" : String.join(" with ", parts);

@@ -27,6 +27,8 @@ public record Failure(
     /** The oracle that noticed. */
     public enum Source {
         OBSERVATION,
+        /** The comparison with the kernel without the patch. */
+        BASE,
         PAGE_TABLES,
         /** Those of the specification, on the state after a call. */
         INVARIANTS,
@@ -52,6 +54,10 @@ public record Failure(
         WRONG_RESULT(Source.OBSERVATION, "wrong result"),
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
         PROCESS_DIED(Source.OBSERVATION, "process died"),
+        /** A behaviour change. Its subject is the observable. It fails a run only if the user has claimed none. */
+        CHANGE(Source.BASE, "changed"),
+        /** See {@link Regression}. */
+        REGRESSION(Source.BASE, ""),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
         LEAK(Source.LEAK, "leaked"),
         INVARIANT(Source.INVARIANTS, ""),
@@ -123,10 +129,10 @@ public record Failure(
 
     /**
      * Whether this could be a security bug in a released kernel. Only a program that loses its own data or tags is
-     * certainly harmless: any other value that it reads may be another owner's.
+     * certainly harmless: any other value that it reads may be another owner's. A comparison needs a base that passes.
      */
     public boolean sensitive() {
-        return crashed() || kind != Kind.LOST_DATA && kind != Kind.LOST_TAGS && kind != Kind.WRONG_RESULT;
+        return crashed() || kind != Kind.LOST_DATA && kind != Kind.LOST_TAGS && kind != Kind.WRONG_RESULT && source() != Source.BASE;
     }
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
@@ -137,6 +143,11 @@ public record Failure(
     /** This failure of a repetition, as one of the first run. */
     Failure afterTheCalls() {
         return new Failure(kind, subject, 0, message, detail, null, amount);
+    }
+
+    /** This failure at another call, counted from 1. */
+    public Failure at(int other) {
+        return new Failure(kind, subject, other, message, detail, mismatch, amount);
     }
 
     Failure followedBy(Failure crash) {

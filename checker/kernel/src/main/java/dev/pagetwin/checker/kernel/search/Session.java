@@ -1,5 +1,12 @@
 package dev.pagetwin.checker.kernel.search;
 
+import java.util.HashSet;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import java.util.Set;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -36,6 +43,11 @@ public final class Session implements Programs.Tester {
     /** What has run since the initial state. */
     private final List<Outcome> batch = new ArrayList<>();
 
+    /** The types of call and the errors that checked programs have returned. */
+    private final Set<List<Object>> errors = new HashSet<>();
+
+    private boolean comparing;
+
     /** For programs of the caller's choice. The last must be followed by {@link #endBatch}. */
     public Session(Runner runner, Bugs bugs, Search.Monitor monitor) {
         this.runner = runner;
@@ -65,6 +77,7 @@ public final class Session implements Programs.Tester {
             Judge judge =
                     new Judge(runner, campaign.kernel(), base, campaign.vm().marks(), campaign.baseline(), monitor);
             Session session = new Session(runner, new Bugs(judge, monitor, task.bugs()), monitor);
+            session.comparing = base != null;
             session.statistics.add(Statistics.SESSIONS, 1);
             session.statistics.add(
                     kernel.has(Feature.ZSWAP) ? "sessions with zswap" : "sessions without zswap",
@@ -143,6 +156,36 @@ public final class Session implements Programs.Tester {
             locate(sound, growth);
         }
         statistics.add("cost of leak checks", runner.cost() - statistics.get(Statistics.TRIAGE) - start);
+        for (Outcome outcome : comparing ? outcomes : List.<Outcome>of()) {
+            if (outcome.failure() == null && !monitor.requested() && leavesDoubt(outcome)) {
+                statistics.add("programs compared with the base", 1);
+                triage(outcome.program(), () -> bugs.addRegression(sequential(outcome.program())));
+            }
+        }
+    }
+
+    /** In a checked program, the rules have judged all but the errors. Each of those is compared once. */
+    private boolean leavesDoubt(Outcome outcome) {
+        List<Call> calls = outcome.program().calls();
+        boolean doubt = outcome.program().uses(Arg.UNCHECKED);
+        for (int i = 0; i < calls.size() && !outcome.program().uses(Arg.UNCHECKED); i++) {
+            Trace.Completion done = outcome.trace().completion(i + 1);
+            doubt |= done != null
+                    && !done.injected()
+                    && done.seen().result() < 0
+                    && !calls.get(i).has(Arg.ERROR)
+                    && errors.add(List.of(calls.get(i).type(), done.seen().result()));
+        }
+        return doubt;
+    }
+
+    /** Without all that entitles two kernels to differ: see {@link Compatibility#comparableCalls}. */
+    private static Program sequential(Program program) {
+        List<Call> calls = new ArrayList<>(program.calls());
+        calls.replaceAll(call -> call.has(Arg.KILL)
+                ? Call.of(CallType.EXIT).with(Arg.MM, call.mm())
+                : call.with(Arg.RACE, 0).with(Arg.DELAY, 0).with(Arg.RESUME, 0).with(Arg.FAIL_NTH, 0));
+        return new Program(program.setup().with(Arg.CPUS, 1).with(Arg.KMEM, 0).with(Arg.LIMIT, 0), calls).defined();
     }
 
     /** Finds the programs that have raised a gauge or caused a late crash. */

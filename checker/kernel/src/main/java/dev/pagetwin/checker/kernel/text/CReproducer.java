@@ -70,7 +70,7 @@ public final class CReproducer {
         String gauge = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = switch (failure.source()) {
-            case OBSERVATION -> value != null || dies ? "" : "the counterexample records no value to check";
+            case OBSERVATION, BASE -> value != null || dies ? "" : "the counterexample records no value to check";
             case PAGE_TABLES -> PAGE_TABLES;
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin replay";

@@ -44,7 +44,7 @@ public final class KernelCexText {
             number += step.calls().size();
         }
         lines.add("");
-        lines.addAll(wrap("FAIL: ", failure.text()));
+        lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
         failure.detail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(List.of("", "Legend:"));
         Legend.of(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));

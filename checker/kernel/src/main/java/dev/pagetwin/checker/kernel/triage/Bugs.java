@@ -85,6 +85,12 @@ public final class Bugs {
         return bug;
     }
 
+    /** Compares a program with the base, if there is one. Null unless it shows a regression. */
+    public @Nullable Bug addRegression(Program program) {
+        Finding finding = judge.regression(List.of(), program);
+        return finding == null ? null : add(finding);
+    }
+
     /** Adds a failure, and returns its bug. Null if it was only a cache that filled. */
     public @Nullable Bug add(Finding raw) {
         if (judge.isCache(raw)) {

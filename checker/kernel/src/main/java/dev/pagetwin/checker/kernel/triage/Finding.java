@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -90,6 +91,9 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** This failure as an outcome of these programs has it, or null. */
     @Nullable
     Finding in(Outcome outcome) {
+        if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
+            return this;
+        }
         return outcome.failures().stream()
                 .filter(other -> other.sameAs(failure) && outcome.program().equals(program))
                 .findFirst()

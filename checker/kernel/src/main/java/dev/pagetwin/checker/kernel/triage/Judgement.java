@@ -25,6 +25,8 @@ public sealed interface Judgement {
         BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
         /** Any patch moves the window of a race, and may add or remove allocations. */
         OTHER_TIMING("the base fails too with another delay or fail-nth"),
+        /** Only for a call whose outcome differs from the base's. */
+        OTHER_FRAMES("the base has the same outcome at another time or with other page frames"),
         /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
         OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings"),
         /** The symptom of a bug can depend on page frames, and these move with the size of the kernel. */
@@ -52,6 +54,7 @@ public sealed interface Judgement {
     /** Why a failure is unconfirmed. */
     enum Reason {
         DOES_NOT_REPEAT("it does not repeat from the initial state"),
+        DEPENDS_ON_TIMING("it hardly repeats at other times and with other page frames"),
         INTERRUPTED("the run was interrupted"),
         BASE_FAILS_OTHERWISE("another oracle fails on the base, so the two cannot be compared"),
         BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),

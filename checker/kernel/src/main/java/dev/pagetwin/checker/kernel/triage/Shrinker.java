@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -37,10 +39,11 @@ public final class Shrinker {
     private final Runner runner;
     private final Capabilities kernel;
     private final Stop stop;
-    private final Predicate<Finding> wanted;
+    /** The failure as a candidate has it, or null. */
+    private final Function<Finding, @Nullable Finding> test;
+
     private final Predicate<Finding> known;
     private final long costAtStart;
-    private final int readings;
     private final Set<List<Program>> tried = new HashSet<>();
 
     /** Each is smaller than the one before it, and has failed. */
@@ -55,15 +58,14 @@ public final class Shrinker {
             Capabilities kernel,
             Stop stop,
             Finding start,
-            Predicate<Finding> wanted,
+            Function<Finding, @Nullable Finding> test,
             Predicate<Finding> known) {
         this.runner = runner;
         this.kernel = kernel;
         this.stop = stop;
-        this.wanted = wanted;
+        this.test = test;
         this.known = known;
         this.costAtStart = runner.cost();
-        this.readings = start.readingsOn(runner);
         this.earlier = start.earlier();
         this.program = start.program();
         this.failure = start.failure();
@@ -83,27 +85,41 @@ public final class Shrinker {
             Finding start,
             Predicate<Finding> wanted,
             Predicate<Finding> known) {
-        Shrinker shrinker = new Shrinker(runner, kernel, stop, start, wanted, known);
-        shrinker.cutAfterFailure();
-        shrinker.dropEarlier();
-        shrinker.dropSlow();
+        int readings = start.readingsOn(runner);
+        Function<Finding, @Nullable Finding> test = candidate -> {
+            Finding found = candidate.in(candidate.runOn(runner, readings));
+            return found != null && wanted.test(found) ? found : null;
+        };
+        return new Shrinker(runner, kernel, stop, start, test, known).smallest(start);
+    }
+
+    /** The same with a test of the caller's, which gives the failure as a candidate has it, or null. */
+    static Finding shrink(
+            Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> test) {
+        return new Shrinker(runner, kernel, stop, start, test, any -> false).smallest(start);
+    }
+
+    private Finding smallest(Finding start) {
+        cutAfterFailure();
+        dropEarlier();
+        dropSlow();
         // Before any call is dropped, which could leave only a bug on an error path of the base.
-        shrinker.attempt(shrinker.mapped(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH)));
-        shrinker.slice();
-        shrinker.locate();
-        shrinker.calm(0, shrinker.program.calls().size());
-        shrinker.dropTypes();
+        attempt(mapped(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH)));
+        slice();
+        locate();
+        calm(0, program.calls().size());
+        dropTypes();
         int before;
         do {
-            before = shrinker.size();
-            shrinker.dropSteps(() -> shrinker.program, shrinker::attempt);
-            shrinker.simplify();
-            shrinker.shortCircuit();
-            shrinker.dropEarlier();
-            shrinker.shrinkEarlier();
-        } while (shrinker.size() < before);
+            before = size();
+            dropSteps(() -> program, this::attempt);
+            simplify();
+            shortCircuit();
+            dropEarlier();
+            shrinkEarlier();
+        } while (size() < before);
         // A cache that is still filling passes for a leak in a few runs.
-        return shrinker.failing.stream()
+        return failing.stream()
                 .flatMap(finding -> Stream.ofNullable(finding.repeatedOn(runner)))
                 .findFirst()
                 .orElse(start);
@@ -155,8 +171,8 @@ public final class Shrinker {
     }
 
     private boolean fails(Finding candidate) {
-        Finding found = candidate.in(candidate.runOn(runner, readings));
-        if (found == null || !wanted.test(found)) {
+        Finding found = test.apply(candidate);
+        if (found == null) {
             return false;
         }
         failing.push(found);

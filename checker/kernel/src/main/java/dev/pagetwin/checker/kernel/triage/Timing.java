@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.triage;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -32,26 +34,46 @@ public final class Timing {
     private Timing() {}
 
     /**
-     * Runs the programs of a finding from another build, with every oracle. If they pass, it tries other timings.
+     * The result of {@link #replay}.
      *
-     * @return an outcome with the finding's failure if there is one, else that of the programs as they are
+     * @param exact the outcome of the programs as they are
+     * @param failures one for each title, the recorded failure first
+     * @param variants how many other timings were tried
      */
-    public static Outcome replay(Runner runner, Finding finding) {
+    public record Replay(Outcome exact, List<Finding> failures, int variants) {}
+
+    /**
+     * Runs the programs of a finding from another build, with every oracle, and then other timings until one has the
+     * recorded failure. Every other failure on the way counts too.
+     */
+    public static Replay replay(Runner runner, Finding finding) {
+        List<Finding> found = new ArrayList<>();
+        for (int i = 0; i < finding.earlier().size(); i++) {
+            Finding part = finding.through(i);
+            collect(part, runner.run(part.earlier(), part.program(), false), found);
+        }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
-        Finding same = finding.in(exact);
-        Failure other = exact.failure();
-        if (same == null && (other == null || other.kind() == Failure.Kind.LEAK)) {
-            // An outcome names only the last program, so the earlier ones must stay as they are.
-            Finding varied = vary(
-                    runner,
-                    finding,
-                    variant -> variant.earlier().equals(finding.earlier()) && variant.repeatedOn(runner) != null);
-            if (varied != null) {
-                exact = varied.runOn(runner, Runner.LEAK_READINGS);
-                same = varied.in(exact);
+        int[] variants = {0};
+        if (!collect(finding, exact, found) && !exact.crashed()) {
+            vary(runner, finding, variant -> {
+                variants[0]++;
+                return collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found);
+            });
+        }
+        found.sort(Comparator.comparing(one -> !one.failure().sameAs(finding.failure())));
+        return new Replay(exact, found, variants[0]);
+    }
+
+    /** Adds the failures that have a new title. Returns whether the recorded one has been found. */
+    private static boolean collect(Finding run, Outcome outcome, List<Finding> found) {
+        // An earlier program may have crashed the kernel.
+        List<Program> earlier = run.earlier().subList(0, run.programs().lastIndexOf(outcome.program()));
+        for (Failure failure : outcome.failures()) {
+            if (found.stream().noneMatch(one -> one.failure().sameAs(failure))) {
+                found.add(new Finding(earlier, outcome.program(), failure));
             }
         }
-        return same == null ? exact : exact.failing(same.failure());
+        return found.stream().anyMatch(one -> one.failure().sameAs(run.failure()));
     }
 
     /** The first variant that {@code fails} accepts, or null. In each, calls have another fail-nth or delay. */

@@ -97,8 +97,10 @@ class ExplorerTest {
     @Test
     void theBaseJudgesACallThatTheSpecificationLeavesOpen() {
         Run run = explore("wrong-result on mmap beyond=yes", "", 1, 1, CallType.MMAP);
-        assertThat(run.bugs()).isEmpty();
-        assertThat(run.changes())
+        assertThat(run.blamed().signature().title()).isEqualTo("EINVAL from mmap");
+        Run reversed = explore("", "wrong-result on mmap beyond=yes", 1, 1, CallType.MMAP);
+        assertThat(reversed.bugs()).isEmpty();
+        assertThat(reversed.changes())
                 .singleElement()
                 .matches(change -> change.example().open());
     }

@@ -85,6 +85,12 @@ class BlameTest {
                 .as((effect, trigger) -> effect.replace("NAME", function).replace("CALL", trigger));
     }
 
+    @Property(seed = "1", tries = 3)
+    void aSignalThatOnlyUncheckedProgramsGetIsBlamed(@ForAll int seed) {
+        assertThat(session("sigbus on setup unchecked=yes, store", "", seed, LONG, Bug::isNew).bugs())
+                .anyMatch(bug -> bug.isNew() && bug.signature().title().equals("spurious SIGBUS"));
+    }
+
     @Property(seed = "1")
     void aCorrectKernelPasses(@ForAll int seed) {
         Search.Result result = session("", null, seed, SHORT, any -> false);

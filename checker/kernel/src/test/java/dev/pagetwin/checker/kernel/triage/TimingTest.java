@@ -4,6 +4,9 @@ import static dev.pagetwin.checker.kernel.triage.JudgeTest.finding;
 import static dev.pagetwin.checker.kernel.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Collectors;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,9 +28,10 @@ class TimingTest {
             """)
     void findsTheFailureAgain(String bug, String difference, boolean sameProgram) {
         Finding recorded = finding(bug, PROGRAM);
-        Outcome outcome = Timing.replay(runner(bug + "; " + difference), recorded);
-        assertThat(outcome.failures()).singleElement().matches(recorded.failure()::sameAs);
-        assertThat(outcome.program().equals(PROGRAM)).isEqualTo(sameProgram);
+        Timing.Replay replay = Timing.replay(runner(bug + "; " + difference), recorded);
+        assertThat(replay.failures().get(0).failure()).matches(recorded.failure()::sameAs);
+        assertThat(replay.failures().get(0).program().equals(PROGRAM)).isEqualTo(sameProgram);
+        assertThat(replay.variants() == 0).isEqualTo(sameProgram);
     }
 
     @ParameterizedTest
@@ -35,10 +39,20 @@ class TimingTest {
             shift 1            | ''
             stall g on store   | stall in g
             leak pins on store | leaked pins
+            lost-data on madvise.pageout race=1, read; shift 2 | lost data
+            lost-data on madvise.pageout race=1, read; leak pins on store; shift 2 | leaked pins, lost data
             """)
-    void otherwiseReportsTheProgramAsItIs(String kernel, String title) {
-        Outcome outcome = Timing.replay(runner(kernel), finding("panic f on madvise.pageout race=1", PROGRAM));
-        assertThat(outcome.program()).isEqualTo(PROGRAM);
-        assertThat(outcome.failure() == null ? "" : outcome.failure().title()).isEqualTo(title);
+    void anyOtherFailureCounts(String kernel, String titles) {
+        assertThat(titles(kernel, finding("panic f on madvise.pageout race=1", PROGRAM))).isEqualTo(titles);
+    }
+
+    @Test
+    void aFailureOfAnEarlierProgramCounts() {
+        Finding recorded = finding("panic f on mmap", Program.parse("setup; mmap"));
+        assertThat(titles("lost-data on read", new Finding(List.of(PROGRAM), recorded.program(), recorded.failure()))).isEqualTo("lost data");
+    }
+
+    private static String titles(String kernel, Finding recorded) {
+        return Timing.replay(runner(kernel), recorded).failures().stream().map(one -> one.failure().title()).collect(Collectors.joining(", "));
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import java.util.Collections;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
@@ -242,6 +243,7 @@ public final class FakeVm implements Vm {
     private static Observation spoiled(Observation seen, Effect effect) {
         return switch (effect) {
             case WRONG_RESULT -> new Observation(-EINVAL, seen.pages());
+            case SIGBUS -> new Observation(0, Collections.nCopies(seen.pages().size(), new Observation.Access(Observation.Fault.SIGBUS, Content.ZERO)));
             case LOST_DATA -> reading(seen, 0);
             case WRONG_DATA -> reading(seen, Protocol.STALE_DATA);
             default -> seen;

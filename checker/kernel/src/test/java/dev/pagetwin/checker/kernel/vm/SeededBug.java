@@ -36,6 +36,7 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         WRONG_DATA,
         /** The call returns EINVAL, as one that the kernel does not have. */
         WRONG_RESULT,
+        SIGBUS,
         WARNING,
         PANIC,
         STALL,

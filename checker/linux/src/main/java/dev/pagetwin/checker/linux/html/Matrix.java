@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The states and calls of a breadth-first search, as the data from which {@code matrix.js} draws its tables. */
-final class Matrix {
+public final class Matrix {
     /** The marks of a cell, as in {@code matrix.js}. Of several calls of one type, a cell shows the highest. */
     private enum Mark {
         MISSED_PATCH,
@@ -33,7 +33,7 @@ final class Matrix {
     /** Each text is stored once, and named by its index. */
     private final Map<String, Integer> texts = new LinkedHashMap<>();
 
-    private Matrix(Exploration search) {
+    private Matrix(Exploration search, List<Transition> shown) {
         for (Change change : search.behaviour().changes()) {
             String name = change.difference().observable().name();
             for (Transition one : change.transitions()) {
@@ -43,17 +43,13 @@ final class Matrix {
                         .ifPresent(difference -> changed.put(one, difference.toString()));
             }
         }
-        // If the patch fixes a possible security bug, any program that the base has not run may show it.
-        boolean fixes = search.ofBase().stream().anyMatch(one -> one.failure().sensitive());
-        search.transitions().stream()
-                .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
-                .filter(one -> !fixes || one.result() != Transition.Result.PASSED)
-                .forEach(one -> byState.computeIfAbsent(one.from(), any -> new ArrayList<>())
+        shown.forEach(one -> byState.computeIfAbsent(one.from(), any -> new ArrayList<>())
                         .add(one));
     }
 
-    static JsonObject of(Exploration search) {
-        Matrix matrix = new Matrix(search);
+    /** Only the transitions that are {@code shown} get a cell. */
+    public static JsonObject of(Exploration search, List<Transition> shown) {
+        Matrix matrix = new Matrix(search, shown);
         JsonArray roots = Json.array(search.roots(), root -> matrix.root(root, search.expanded()));
         return Json.object("roots", roots, "texts", Json.strings(new ArrayList<String>(matrix.texts.keySet())));
     }

@@ -3,6 +3,11 @@ package dev.pagetwin.checker.linux.html;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.pagetwin.checker.export.RunReport;
+import dev.pagetwin.checker.target.TestResult;
+import java.nio.file.Path;
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.html.Templates;
 import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
@@ -18,42 +23,59 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The HTML report of a run on a kernel: summary, failures, states and calls, and the diff annotated with coverage. */
-public final class PatchPage {
+/**
+ * The HTML report of a run on a kernel: the verdict, the failures and the annotated diff. The rest is folded.
+ *
+ * @param problems the tests that have failed or are inconclusive
+ * @param header the few lines that precede the diff
+ * @param coverage it has no hunks if there is no series
+ * @param matrix from {@link Matrix}; null if there was no breadth-first search
+ */
+public record PatchPage(
+        String verdict,
+        List<TestResult> problems,
+        List<String> header,
+        List<TestResult> changes,
+        CoverageReport coverage,
+        List<String> summary,
+        List<String> complete,
+        @Nullable JsonObject matrix) {
     private static final int CONTEXT = 3;
 
-    private PatchPage() {}
+    /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
+    public String html() {
+        JsonObject data = matrix;
+        Map<String, Object> model = new HashMap<>();
+        model.put("title", verdict);
+        model.put("look", problems.isEmpty() ? "ran" : "verdict");
+        // One bug fails many replayed files, and only the first has a counterexample of its own.
+        model.put("problems", problems.stream().filter(this::leads).map(PatchPage::test).toList());
+        model.put("others", problems.stream().filter(test -> !leads(test)).map(PatchPage::test).toList());
+        model.put("otherCount", problems.stream().filter(test -> !leads(test)).count());
+        model.put("header", header);
+        model.put("changes", changes.stream().map(PatchPage::test).toList());
+        model.put("changeCount", changes.size());
+        model.put("summary", summary);
+        model.put("complete", complete);
+        model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
+        model.put("matrix", data == null ? "" : Templates.data(data));
+        model.put("hunks", IntStream.range(0, coverage.hunks().size()).mapToObj(i -> hunk(i, coverage.hunks().get(i))).toList());
+        return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
+    }
 
-    /** A self-contained page. Each failure is a preformatted text. There may be no patch, and no search. */
-    public static String html(
-            String title,
-            List<String> summary,
-            List<String> failures,
-            CoverageReport coverage,
-            @Nullable Exploration search) {
-        return Templates.page(
-                PatchPage.class,
-                "patch",
-                Map.of(
-                        "title",
-                        title,
-                        "summary",
-                        summary,
-                        "failures",
-                        failures.stream()
-                                .map(text -> Map.of(
-                                        "lines",
-                                        text.lines().map(PatchPage::expandTabs).toList()))
-                                .toList(),
-                        "coverage",
-                        coverage.hunks().isEmpty() ? "" : coverage.summary(),
-                        "matrix",
-                        search == null ? "" : Templates.data(Matrix.of(search)),
-                        "hunks",
-                        IntStream.range(0, coverage.hunks().size())
-                                .mapToObj(i -> hunk(i, coverage.hunks().get(i)))
-                                .toList()),
-                search == null ? "" : "matrix.js");
+    private boolean leads(TestResult test) {
+        return test.counterexample() != null || test.equals(problems.get(0));
+    }
+
+    private static Map<String, Object> test(TestResult test) {
+        Path file = test.counterexample();
+        return Map.of(
+                "name", test.name(),
+                "text", test.verdict() == Verdict.PASS ? test.message() : test.text(),
+                "hasLines", !test.detail().isEmpty(),
+                "lines", test.detail().lines().map(PatchPage::expandTabs).toList(),
+                "page", test.html() == null ? "" : RunReport.page(test),
+                "file", file == null ? "" : String.valueOf(file.getFileName()));
     }
 
     private static Map<String, Object> hunk(int id, HunkCoverage coverage) {

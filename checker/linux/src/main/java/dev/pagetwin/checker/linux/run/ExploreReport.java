@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.triage.Finding;
+import java.nio.file.Path;
+import dev.pagetwin.checker.cex.Counterexamples;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.explore.AimedSearch;
@@ -35,72 +38,85 @@ import java.util.stream.Stream;
  * Says what a breadth-first search has tested, and what a patch changes.
  *
  * @param aimed whether it was an {@link AimedSearch}
+ * @param allKnown whether every failure of the search is a known one
  */
-record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean aimed) {
-    private static final String LEFT_OUT = "left out";
-    private static final int CHANGES_SHOWN = 6;
-    private static final int COSTS_SHOWN = 6;
-    private static final int RIVALS_SHOWN = 3;
-    private static final int NAMES_SHOWN = 6;
+record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean aimed, boolean allKnown) {
+    private static final int COSTS_SHOWN = 3;
 
     /**
      * What becomes of a behaviour change.
      *
      * @param strict whether it is a failure
-     * @param culprit names the patch that causes it
+     * @param culprit names the patch that causes it, given its counterexample
      */
-    record Policy(boolean strict, BiFunction<Kernels, Change, String> culprit) {}
+    record Policy(boolean strict, BiFunction<Finding, Change, String> culprit) {}
 
-    void addTo(KernelSummary summary) {
+    void addTo(KernelSummary summary, KernelFailures files) {
         describe(summary);
         summary.add(test());
-        List<Change> changes = search.behaviour().changes();
-        List<String> culprits = changes.stream()
-                .map(change -> change.inRace() ? "" : policy.culprit().apply(kernels, change))
-                .toList();
-        for (int i = 0; i < changes.size(); i++) {
-            Change change = changes.get(i);
-            List<String> details = details(change, culprits.get(i));
-            List<String> lines = new ArrayList<>(Wrap.words("changed   ", headline(change)));
-            lines.addAll(details);
-            if (policy.strict()) {
-                summary.add(TestResult.of("behaviour change " + (i + 1), Verdict.FAIL, headline(change))
-                        .withSignature(change.signature())
-                        .withDetail(String.join("\n", details)));
-            } else {
-                summary.paragraph(lines, i < CHANGES_SHOWN);
+        List<TestResult> tests = new ArrayList<>();
+        JsonArray changes = new JsonArray();
+        for (Change change : search.behaviour().changes()) {
+            Finding cex = kernels.counterexample(change);
+            String culprit = change.inRace() ? "" : policy.culprit().apply(cex, change);
+            TestResult test = TestResult.of(KernelFailures.name(cex), policy.strict() ? Verdict.FAIL : Verdict.PASS, headline(change))
+                    .withSignature(change.signature())
+                    .withDetail(String.join("\n", details(change, culprit)));
+            Path file = files.path(cex, test.name() + Counterexamples.ENDING);
+            tests.add(files.write(cex, file) ? test.withCounterexample(file) : test);
+            changes.add(json(change, culprit, file));
+        }
+        if (kernels.compared()) {
+            summary.compared(tests, policy.strict());
+        }
+        describeCosts(summary);
+        summary.explored(search, json(changes));
+    }
+
+    /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
+    private void describeCosts(KernelSummary summary) {
+        for (Topic topic : List.of(Topic.COSTLIER, Topic.CHEAPER)) {
+            List<CostChange> costs = search.costs().stream().filter(cost -> cost.dearer() == (topic == Topic.COSTLIER)).toList();
+            List<String> briefly = costs.stream().map(ExploreReport::briefly).toList();
+            if (!costs.isEmpty()) {
+                summary.line(topic, Phrases.first(COSTS_SHOWN, briefly));
             }
+            costs.forEach(cost -> summary.detail(topic, text(cost)));
         }
-        for (int i = 0; i < search.costs().size(); i++) {
-            summary.paragraph(lines(search.costs().get(i)), i < COSTS_SHOWN);
-        }
-        summary.explored(search, claim(), json(culprits));
+    }
+
+    private static String briefly(CostChange cost) {
+        return String.format(Locale.ROOT, "%s (%s, was %,d)", cost.type().text(), Phrases.count(cost.now(), cost.metric().unit()), cost.was());
     }
 
     private void describe(KernelSummary summary) {
         summary.line(
-                "explored",
+                Topic.TESTED,
                 Phrases.count(search.transitions().size(), "transition") + " in "
                         + Phrases.count(search.expanded().size(), "state") + " from "
                         + Phrases.count(search.roots().size(), "root") + ", to depth " + search.depth()
-                        + (aimed ? "" : "; " + Phrases.count(search.states(), "state") + " seen"));
-        summary.detail("roots", search.roots().stream().map(Root::name).collect(Collectors.joining(", ")));
+                        + (aimed ? "" : "; " + Phrases.count(search.states(), "state") + " seen") + (aimed ? " in part" : ""));
+        BiConsumer<Topic, String> row = aimed ? summary::detail : summary::line;
+        row.accept(Topic.EXPLORED, claim());
+        if (kernels.compared() && aimed) {
+            summary.line(Topic.TESTED, String.format(Locale.ROOT, "%,d of them ran the patch, and %,d were compared in full", search.ranPatch(), search.count(Result.COMPARED)));
+        }
+        summary.detail(Topic.EXPLORED, "roots: " + search.roots().stream().map(Root::name).collect(Collectors.joining(", ")));
         long open = search.transitions().stream().filter(Transition::open).count();
-        summary.detail("open", Phrases.count(open, "transition") + " that the specification does not judge");
-        BiConsumer<String, String> row = aimed ? summary::detail : summary::line;
+        summary.detail(Topic.EXPLORED, Phrases.count(open, "transition") + " that the specification does not judge");
         row.accept(
-                "leaks",
-                Phrases.count(search.statistics().get("programs"), "program") + " checked, with "
+                Topic.EXPLORED,
+                Phrases.count(search.statistics().get("programs"), "program") + " checked for leaks, with "
                         + Phrases.count(search.statistics().get("injected failures"), "injected failure"));
         if (aimed) {
             summary.detail(
-                    "injected",
+                    Topic.EXPLORED,
                     Phrases.count(search.statistics().get(Exploration.SCREENED), "further failure")
                             + " from a saved state, " + search.statistics().get(Exploration.WHOLE_SCREENED)
                             + " of them checked for leaks");
         }
         if (search.levels().isEmpty()) {
-            summary.line(LEFT_OUT, "the rest, after a failure or an interrupt");
+            summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (aimed) {
             describeAim(summary);
         } else {
@@ -108,31 +124,39 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         }
         long missed = search.count(Result.MISSED_PATCH);
         if (missed > 0) {
-            summary.line(
-                    LEFT_OUT, "the effects of " + Phrases.count(missed, "last call") + " that did not run the patch");
+            summary.detail(Topic.LEFT_OUT, "the effects of " + Phrases.count(missed, "last call") + " that did not run the patch");
         }
         long capped = search.statistics().get(Exploration.CAPPED);
         if (capped > 0) {
-            summary.line(
-                    LEFT_OUT,
+            summary.detail(Topic.LEFT_OUT,
                     "in " + Phrases.count(capped, "call") + ", injected failures after the first "
                             + Exploration.MAX_INJECTIONS);
         }
-        count(summary, LEFT_OUT, search.count(Result.ABANDONED), " that ended early");
-        count(summary, LEFT_OUT, search.behaviour().timed(), " whose differences depend on timing or on page frames");
-        count(summary, "failed", search.count(Result.FAILED), "; not expanded");
-        count(summary, "failed", search.count(Result.FAILED_PRIVATELY), ", kept private and not expanded");
+        count(summary, Topic.LEFT_OUT, search.count(Result.ABANDONED), " that ended early");
+        count(summary, Topic.LEFT_OUT, search.behaviour().timed(), " whose differences depend on timing or on page frames");
+        describeFailures(summary);
         search.skippedRoots().forEach((root, reason) -> {
             summary.add(TestResult.of("root " + root, Verdict.SKIP, reason));
-            summary.line(KernelSummary.SKIPPED, "root " + root + ": " + reason);
+            row.accept(Topic.SKIPPED, "root " + root + ": " + reason);
         });
+    }
+
+    private void describeFailures(KernelSummary summary) {
+        long hidden = search.count(Result.FAILED_PRIVATELY);
+        long failed = hidden + search.count(Result.FAILED);
+        if (failed > 0) {
+            String whose = !allKnown ? "the failures above" : kernels.compared() ? "bugs of the base" : "known bugs";
+            summary.line(
+                    allKnown ? Topic.KNOWN : Topic.FAILED,
+                    whose + " ended " + Phrases.count(failed, "transition") + (hidden == 0 ? "" : ", " + hidden + " kept private"));
+        }
     }
 
     private void describeLevels(KernelSummary summary) {
         if (search.depth() > 1) {
-            summary.line(LEFT_OUT, "before the last call, all but those that build states");
+            summary.line(Topic.LEFT_OUT, "before the last call, all but those that build states");
         }
-        summary.line(LEFT_OUT, "races");
+        summary.line(Topic.LEFT_OUT, "races");
     }
 
     private void describeRaces(KernelSummary summary) {
@@ -142,32 +166,29 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         rivals.sort(Comparator.comparingLong(rival -> -tried.getOrDefault(rival, 0L)));
         if (rivals.isEmpty()) {
             summary.line(
-                    LEFT_OUT,
+                    Topic.LEFT_OUT,
                     "races with conflicting calls: "
                             + (kernels.recordable() ? "found none" : "this kernel's accesses cannot be recorded"));
             return;
         }
         summary.line(
-                "raced",
+                Topic.TESTED,
                 String.format(Locale.ROOT, "%,d of ", counts.get(Exploration.TRIED))
-                        + Phrases.count(counts.get(Exploration.SCHEDULES), "schedule") + ", against "
-                        + Phrases.first(RIVALS_SHOWN, rivals));
-        summary.detail("rivals", String.join(", ", rivals));
+                        + Phrases.count(counts.get(Exploration.SCHEDULES), "race schedule"));
+        summary.detail(Topic.RACED, "against " + String.join(", ", rivals));
         summary.detail(
-                "schedules",
+                Topic.RACED,
                 String.format(
                         Locale.ROOT,
                         "%,d with two preemptions, %,d on two CPUs; %s compared with the base",
                         counts.get(Exploration.PREEMPTED_TWICE),
                         counts.get(Exploration.ON_TWO_CPUS),
                         Phrases.count(counts.get(Exploration.OUTCOMES), "outcome")));
-        summary.line(
-                LEFT_OUT,
+        summary.detail(Topic.LEFT_OUT,
                 "the leak check in all but " + Phrases.count(counts.get(Exploration.WHOLE_RACES), "schedule") + "; "
                         + counts.get(Exploration.UNCHECKED_RACES) + " more took a new way");
         if (counts.get(Exploration.UNDECIDED) > 0) {
-            summary.line(
-                    LEFT_OUT,
+            summary.detail(Topic.LEFT_OUT,
                     Phrases.count(counts.get(Exploration.UNDECIDED), "outcome")
                             + " of races that the base may not have");
         }
@@ -176,15 +197,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private void describeAim(KernelSummary summary) {
         long special = search.roots().stream().filter(Root::special).count();
         if (special > 0) {
-            summary.line(
-                    LEFT_OUT,
+            summary.detail(Topic.LEFT_OUT,
                     "at depth 1 in " + Phrases.count(special, "special root") + ", all but "
                             + Phrases.count(search.statistics().get(Exploration.IN_SPECIAL_ROOTS), "call"));
         }
         if (kernels.marked()) {
             describeRaces(summary);
-            summary.line(
-                    LEFT_OUT,
+            summary.detail(Topic.LEFT_OUT,
                     "after depth 1, calls not known to reach the patch, except "
                             + String.format(
                                     Locale.ROOT, "%,d", search.statistics().get(Exploration.SAMPLED)));
@@ -194,14 +213,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                     .filter(one -> one.ranPatch() && one.from().depth() >= 0)
                     .forEach(one -> missed.remove(one.from().root().name()));
             if (!missed.isEmpty()) {
-                summary.line(LEFT_OUT, "at depth 3, the roots in which no call ran it: " + String.join(", ", missed));
+                summary.detail(Topic.LEFT_OUT, "at depth 3, the roots in which no call ran it: " + String.join(", ", missed));
             }
         }
         for (Level level : search.levels()) {
             int untouched = level.states() - level.finished() - level.begun();
             if (!level.complete()) {
-                summary.line(
-                        LEFT_OUT,
+                summary.detail(Topic.LEFT_OUT,
                         "for the budget, at depth " + level.depth() + ": "
                                 + (level.begun() == 0 ? "" : "some calls in " + Phrases.count(level.begun(), "state"))
                                 + (level.begun() == 0 || untouched == 0 ? "" : ", and ")
@@ -209,9 +227,9 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
             }
         }
         if (search.levels().size() == 1) {
-            summary.line(LEFT_OUT, "for the budget, after depth 1: an unknown number of states");
+            summary.detail(Topic.LEFT_OUT, "for the budget, after depth 1: an unknown number of states");
         }
-        summary.detail(LEFT_OUT, "before the last call, all but those that build states or run the patch");
+        summary.detail(Topic.LEFT_OUT, "before the last call, all but those that build states or run the patch");
         leftOutOf(summary, "the leak check", Exploration.UNCHECKED);
         leftOutOf(summary, "injected failures", Exploration.UNINJECTED);
     }
@@ -219,14 +237,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private void leftOutOf(KernelSummary summary, String test, String counter) {
         long kinds = search.statistics().get(counter);
         if (kinds > 0) {
-            summary.line(
-                    LEFT_OUT, "for the budget: " + test + " in " + Phrases.count(kinds, "kind") + " of transition");
+            summary.detail(Topic.LEFT_OUT, "for the budget: " + test + " in " + Phrases.count(kinds, "kind") + " of transition");
         }
     }
 
-    private static void count(KernelSummary summary, String label, long transitions, String text) {
+    private static void count(KernelSummary summary, Topic topic, long transitions, String text) {
         if (transitions > 0) {
-            summary.line(label, Phrases.count(transitions, "transition") + text);
+            summary.detail(topic, Phrases.count(transitions, "transition") + text);
         }
     }
 
@@ -237,7 +254,6 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     }
 
     private String claim() {
-        int changes = search.behaviour().changes().size();
         List<String> parts = new ArrayList<>(aimed ? aimedLevels() : List.of(everyCall(search.depth())));
         if (kernels.marked()) {
             parts.add(Phrases.count(search.ranPatch(), "transition") + " ran the patch");
@@ -246,12 +262,6 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         if (branches.ran() > 0) {
             parts.add(branches.bothWays() + " of " + branches.ran() + " changed branch"
                     + (branches.ran() == 1 ? "" : "es") + " that ran went both ways");
-        }
-        if (kernels.compared()) {
-            parts.add((changes == 0 ? "no behaviour change" : Phrases.count(changes, "behaviour change"))
-                    + (aimed
-                            ? " in the " + Phrases.count(search.count(Result.COMPARED), "transition") + " compared"
-                            : ""));
         }
         return String.join("; ", parts);
     }
@@ -307,7 +317,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private static List<String> details(Change change, String culprit) {
         List<String> lines = new ArrayList<>(listing(change.example().program()));
         if (!change.others().isEmpty()) {
-            lines.addAll(Wrap.words("  also: ", Phrases.first(NAMES_SHOWN, List.copyOf(change.others()))));
+            lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
         }
         if (!culprit.isEmpty()) {
             lines.addAll(Wrap.words("  caused by patch ", Output.oneLine(culprit)));
@@ -319,21 +329,19 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         return program.toString().lines().map(line -> "    " + line).toList();
     }
 
-    private static List<String> lines(CostChange cost) {
-        String text = String.format(
+    private static String text(CostChange cost) {
+        return String.format(
                 Locale.ROOT,
                 "%s: %s, was %,d, in %s of %s; most %s",
                 cost.type().text(),
                 Phrases.count(cost.now(), cost.metric().unit()),
                 cost.was(),
                 Phrases.count(cost.transitions(), "transition"),
-                Phrases.first(3, cost.roots()),
+                String.join(", ", cost.roots()),
                 after(cost.example()));
-        return Wrap.words(cost.dearer() ? "dearer    " : "cheaper   ", text);
     }
 
-    private JsonObject json(List<String> culprits) {
-        List<Change> changes = search.behaviour().changes();
+    private JsonObject json(JsonArray changes) {
         return Json.object(
                 "depth",
                 search.depth(),
@@ -362,7 +370,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 "branchesBothWays",
                 search.branches().bothWays(),
                 "behaviourChanges",
-                Json.array(changes, change -> json(change, culprits.get(changes.indexOf(change)))),
+                changes,
                 "costChanges",
                 Json.array(search.costs(), ExploreReport::json));
     }
@@ -372,7 +380,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 "depth", level.depth(), "states", level.states(), "finished", level.finished(), "begun", level.begun());
     }
 
-    private static JsonObject json(Change change, String culprit) {
+    private static JsonObject json(Change change, String culprit, Path file) {
         return Json.object(
                 "signature", change.signature(),
                 "category", Output.lower(change.difference().observable().category()),
@@ -383,6 +391,7 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 "transitions", change.transitions().size(),
                 "ranPatch", change.transitions().stream().anyMatch(Transition::ranPatch),
                 "patch", culprit,
+"counterexample", String.valueOf(file.getFileName()),
                 "program", json(change.example().program()));
     }
 

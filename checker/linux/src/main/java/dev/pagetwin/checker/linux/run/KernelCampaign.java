@@ -128,9 +128,9 @@ final class KernelCampaign {
 
     void describe(KernelSummary summary) {
         if (resumed) {
-            summary.line("corpus", origin);
+            summary.line(Topic.CORPUS, origin);
         } else {
-            summary.detail("corpus", origin);
+            summary.detail(Topic.CORPUS, origin);
         }
         String text = problem;
         if (text != null) {

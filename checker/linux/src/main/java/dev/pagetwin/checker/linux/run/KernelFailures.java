@@ -20,16 +20,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Turns a kernel's failures into files and test results. Of a possible security bug, results hold only the title.
+ * Turns a kernel's failures into files and test results.
  *
  * @param unreleased whether the failures are known to come from the patch under test, so that nothing is withheld
  */
 record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, boolean unreleased) {
-    static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
-            + "has it, tell security@kernel.org before you publish anything.";
 
     boolean withheld(Finding finding) {
-        return !unreleased && finding.failure().sensitive();
+        return Redaction.withholds(finding, unreleased);
     }
 
     /** A name that differs between programs and reveals nothing about them. */
@@ -95,7 +93,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         boolean written = write(finding, file);
         if (withheld(finding)) {
             // Not withCounterexample: the HTML report would copy the file.
-            return written ? test.withDetail(ADVICE + "\nwritten to " + file) : test;
+            return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
         KernelCex cex = cex(finding, file);
         test = test.withHtml(() -> KernelCexPage.html(cex));
@@ -107,8 +105,6 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
     }
 
     private TestResult result(String name, Bug bug) {
-        Finding finding = bug.finding();
-        Failure failure = finding.failure();
         String note = "";
         Verdict verdict = Verdict.FAIL;
         if (bug.judgement() instanceof Judgement.Known known) {
@@ -120,13 +116,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         }
-        TestResult test = withheld(finding)
-                ? TestResult.of(name, verdict, failure.title() + note)
-                        .withSignature(bug.signature().title())
-                        .withDetail(ADVICE)
-                : TestResult.of(name, verdict, failure.text() + note)
-                        .withSignature(bug.signature().toString())
-                        .withDetail(String.join("\n", KernelCex.listing(finding)) + "\n" + failure.detail());
+        TestResult test = Redaction.result(name, verdict, bug, note, unreleased);
         return bug.known() ? test.asKnown() : test;
     }
 }

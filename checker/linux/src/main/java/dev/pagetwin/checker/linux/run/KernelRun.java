@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -66,6 +67,8 @@ final class KernelRun {
 
     /** The name of the test that fails if the kernel crashes with no program running. */
     static final String BOOT = "boot";
+    /** What a PASS of {@link #shrink} says. */
+    static final String SHRUNK = "the shrunk counterexample fails from the initial state";
 
     /**
      * The outcome of a command.
@@ -74,7 +77,7 @@ final class KernelRun {
      * @param coverage the instructions that ran in boots, probes, replays and the search
      * @param regressions the new failures, by the name of their test
      */
-    record Done(RunResult result, @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions) {}
+    record Done(@Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions) {}
 
     /**
      * What the check of a tree needs beyond that of a kernel.
@@ -146,7 +149,7 @@ final class KernelRun {
             });
             String slow = runner.vm().slowBecause();
             if (slow != null) {
-                summary.line("note", "each return to the initial state costs a boot: " + slow);
+                summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
             }
             kernel = Probe.features(runner);
             if (summary.testable(kernel)) {
@@ -166,7 +169,7 @@ final class KernelRun {
             // A baseline may accept the crash, but that must not make the run pass.
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
         }
-        return new Done(summary.result(), kernel, runner.coverage(), run == null ? Map.of() : run.regressions);
+        return new Done(kernel, runner.coverage(), run == null ? Map.of() : run.regressions);
     }
 
     /** Ctrl-C in a terminal also ends QEMU. */
@@ -181,7 +184,7 @@ final class KernelRun {
             baselines = target.known().stream().map(Baseline::read);
             if (target.base() == null) {
                 summary.line(
-                        "baseline",
+                        Topic.BASELINE,
                         "counterexamples/known/"
                                 + (target.known().size() == 1
                                         ? target.known().get(0).getFileName()
@@ -229,7 +232,7 @@ final class KernelRun {
             }
         }
         if (!random.begun()) {
-            summary.line(KernelSummary.SKIPPED, "random programs, because of --fail-fast");
+            summary.line(Topic.SKIPPED, "random programs, because of --fail-fast");
         }
         if (regressions.isEmpty()) {
             findFixed(search.ofBase(), ofBase::passes);
@@ -308,7 +311,7 @@ final class KernelRun {
                 OverallProgress.stage(context, 0.5);
                 search(Math.min(2 * given, PATCH_CALLS));
                 summary.detail(
-                        "budget", "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
+                        Topic.BUDGET, "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
             }
         }
 
@@ -340,9 +343,9 @@ final class KernelRun {
     private boolean replayRegressions() {
         OverallProgress.stage(context, context.budget().time() == null ? 0.05 : 0.02);
         summary.replayed(
-                replayAll(target.regressions().stream().map(KernelInput::read).toList(), true));
+                replayAll(target.regressions().stream().map(KernelInput::read).toList(), true, false));
         if (failedFast()) {
-            summary.line(KernelSummary.SKIPPED, "the search, because of --fail-fast");
+            summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
         }
         return !failedFast();
     }
@@ -390,7 +393,7 @@ final class KernelRun {
         }
         runner.coverage().or(search.coverage());
         run.describe(summary);
-        new ExploreReport(search, run.kernels(), policy, aimed).addTo(summary);
+        new ExploreReport(search, run.kernels(), policy, aimed, bugs.all().stream().allMatch(Bug::known)).addTo(summary, failures);
         return search;
     }
 
@@ -436,9 +439,7 @@ final class KernelRun {
             context.progress().at("replaying on the base", i, reachingPatch.size());
             KernelInput input = reachingPatch.get(i);
             cache.test(input.text(), () -> {
-                Finding failure = replayOn(unpatched, input).finding();
-                Stream.ofNullable(failure).forEach(found::add);
-                return failure == null;
+                return !found.addAll(new Replayer(unpatched, campaign.kernel()).replay(input, false).failures());
             });
         }
         summary.fixed(found.stream().flatMap(this::fixed).toList());
@@ -457,35 +458,82 @@ final class KernelRun {
         return reversed.judge(ofBase, true) instanceof Judgement.New gone ? Stream.of(gone.finding()) : Stream.empty();
     }
 
-    void replay(List<KernelInput> inputs) {
+    /** If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
+    void replay(List<KernelInput> inputs, boolean strict) {
         OverallProgress.stage(context, base == null ? 1 : 0.6);
-        replayAll(inputs, false);
+        replayAll(inputs, false, strict);
         findFixed(List.of(), (test, run) -> run.getAsBoolean());
     }
 
     /** In a check, regressions are shrunk, and the result of a possible security bug does not name its file. */
-    private List<TestResult> replayAll(List<KernelInput> inputs, boolean check) {
+    private List<TestResult> replayAll(List<KernelInput> inputs, boolean check, boolean strict) {
         List<TestResult> tests = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().requested() && !failedFast(); i++) {
             KernelInput input = inputs.get(i);
             context.progress().at("replaying", i, inputs.size());
             BitSet earlier = (BitSet) runner.coverage().clone();
             runner.coverage().clear();
-            StepReplay.Result result = replayOn(runner, input);
+            Replayer.Result result = replay(input);
             BitSet marks = target.vm().marks();
             if (result.verdict() == Verdict.PASS && (marks.isEmpty() || marks.intersects(runner.coverage()))) {
                 reachingPatch.add(input);
             }
             runner.coverage().or(earlier);
-            Finding finding = result.finding();
             TestResult test = TestResult.of(input.name(), result.verdict(), result.message());
-            if (finding != null) {
-                test = failed(input, finding, check);
-            }
             tests.add(test);
-            summary.add(test);
+            if (result.verdict() == Verdict.FAIL) {
+                addFailures(input, result, check);
+            } else if (!check && result.verdict() == Verdict.PASS
+                    && input instanceof KernelInput.Calls calls
+                    && calls.cex().finding().failure().kind() == Failure.Kind.CHANGE) {
+                addChange(calls, strict);
+            } else {
+                summary.add(test);
+            }
         }
         return tests;
+    }
+
+    private Replayer.Result replay(KernelInput input) {
+        Replayer.Result result = new Replayer(runner, campaign.kernel()).replay(input, base == null);
+        Finding regression = result.verdict() != Verdict.SKIP && input instanceof KernelInput.Calls calls
+                ? judge.regression(calls.cex().finding().earlier(), calls.cex().finding().program())
+                : null;
+        return regression == null
+                ? result
+                : new Replayer.Result(Verdict.FAIL, "", Stream.concat(Stream.of(regression), result.failures().stream()).toList());
+    }
+
+    /** A known failure must not hide a new one. After that, the others are mostly its consequences. */
+    private void addFailures(KernelInput input, Replayer.Result result, boolean check) {
+        for (Finding finding : result.failures()) {
+            TestResult test = failed(input, finding, check);
+            boolean varied = input instanceof KernelInput.Calls calls
+                    && !calls.cex().finding().programs().containsAll(finding.programs());
+            summary.add(varied && !check
+                    ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
+                    : test);
+            if (test.isNewFailure() && !context.baseline().accepts(test.signature())) {
+                return;
+            }
+        }
+    }
+
+    private void addChange(KernelInput.Calls input, boolean strict) {
+        Finding change = input.cex().finding();
+        releaseVms();
+        String now = Change.valueOn(runner.image(), change);
+        String was = base == null ? now : Change.valueOn(base.image(), change);
+        String text = change.failure().subject() + " is " + now;
+        if (now == null || was == null) {
+            summary.add(TestResult.of(input.name(), Verdict.INCONCLUSIVE, "the program does not run to its end"));
+        } else if (now.equals(was)) {
+            summary.add(TestResult.of(input.name(), Verdict.PASS,
+                    text + (base == null ? "" : " on both kernels") + "; the file says: " + change.failure().message()));
+        } else {
+            TestResult test = TestResult.of(input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
+            summary.compared(List.of(test.withSignature(change.failure().title())), strict);
+        }
     }
 
     private TestResult failed(KernelInput input, Finding finding, boolean check) {
@@ -505,62 +553,33 @@ final class KernelRun {
                         : failures.replayed(input.name(), bug));
     }
 
-    private StepReplay.Result replayOn(Runner guest, KernelInput input) {
-        Capabilities kernel = campaign.kernel();
-        if (input instanceof KernelInput.Steps steps) {
-            return StepReplay.replay(guest, kernel, steps.cex());
-        }
-        KernelCex cex = ((KernelInput.Calls) input).cex();
-        for (Program program : cex.finding().programs()) {
-            Feature missing = kernel.lacks(program);
-            if (missing != null) {
-                return skip("needs " + missing.text() + ": " + kernel.missing().get(missing));
-            }
-        }
-        if (cex.pageSize() != kernel.pageSize()) {
-            return skip("needs pages of " + cex.pageSize() / 1024 + " KB");
-        }
-        Outcome outcome = Timing.replay(guest, cex.finding());
-        Failure failure = outcome.failure();
-        String abandoned = outcome.abandoned();
-        if (failure != null) {
-            return new StepReplay.Result(
-                    Verdict.FAIL, failure.text(), new Finding(cex.finding().earlier(), outcome.program(), failure));
-        }
-        if (!kernel.countsSlabs()
-                && Gauge.named(cex.finding().failure().subject(), cex.pageSize())
-                        .filter(Gauge::slab)
-                        .isPresent()) {
-            return skip(KernelSummary.NO_SLABS);
-        }
-        return abandoned == null
-                ? new StepReplay.Result(Verdict.PASS, "every call agrees with the specification", null)
-                : new StepReplay.Result(Verdict.INCONCLUSIVE, abandoned, null);
-    }
-
-    private static StepReplay.Result skip(String reason) {
-        return new StepReplay.Result(Verdict.SKIP, reason, null);
-    }
 
     void shrink(KernelInput.Calls input, Path file) {
-        StepReplay.Result before = replayOn(runner, input);
-        Finding start = before.finding();
-        if (start == null) {
+        Failure recorded = input.cex().finding().failure();
+        if (recorded.kind() == Failure.Kind.CHANGE) {
+            throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
+        }
+        if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
+            throw new BadInput(input.name() + ": found a regression, expected --linux and --patch to compare with the base");
+        }
+        Replayer.Result before = replay(input);
+        if (before.failures().isEmpty()) {
             summary.add(TestResult.of(
                     input.name(),
                     before.verdict() == Verdict.PASS ? Verdict.FAIL : Verdict.INCONCLUSIVE,
                     "does not reproduce: " + before.message()));
             return;
         }
+        Finding start = before.failures().get(0);
         context.progress().at("shrinking", 0, 0);
         Judgement judgement = judge.judge(start, base != null);
         // The judge spends little on a known bug, but here the user has asked for it.
-        Finding shrunk = base != null && judgement instanceof Judgement.New
+        Finding shrunk = base != null && (judgement instanceof Judgement.New || start.failure().source() == Failure.Source.BASE)
                 ? judgement.finding()
                 : Shrinker.shrink(runner, campaign.kernel(), context.stop(), start, any -> true, any -> false);
         if (base != null) {
             summary.line(
-                    "base",
+                    Topic.BASE,
                     judgement instanceof Judgement.Known known
                             ? known.rule().text()
                             : judgement instanceof Judgement.Unconfirmed doubt
@@ -576,7 +595,7 @@ final class KernelRun {
         String message = shrunk.program().calls().size() + " calls, was "
                 + start.program().calls().size();
         if (rules.write(shrunk, output)) {
-            summary.line("shrunk", message);
+            summary.line(Topic.SHRUNK, message);
             summary.written(output, rules.withheld(shrunk));
             summary.add(TestResult.of(output.toString(), Verdict.PASS, message));
         } else {

@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
+import java.util.Objects;
+import dev.pagetwin.checker.linux.run.KernelResult.Note;
+import dev.pagetwin.checker.linux.run.KernelResult.Explored;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -49,77 +52,68 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class KernelSummary {
     static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
 
-    static final String SKIPPED = "skipped";
 
-    private static final int MAX_LINES = 12;
-    private static final int SKIPS_SHOWN = 5;
-    private static final int REASONS_SHOWN = 3;
-    private static final int KNOWN_SHOWN = 3;
 
     /** Fewer judged calls say nothing about a kernel. */
     private static final int MIN_CALLS = 100;
 
-    private final boolean verbose;
     private final List<TestResult> tests = new ArrayList<>();
-    private final SummaryRows brief = new SummaryRows();
-    private final SummaryRows full = new SummaryRows();
-    /** Lines with a path, which must not be wrapped. */
-    private final List<String> unwrapped = new ArrayList<>();
+    private final List<Note> notes = new ArrayList<>();
+    private final List<String> caveats = new ArrayList<>();
 
     private final Map<String, Long> counters = new LinkedHashMap<>();
 
     /** Of the breadth-first and the random search together. */
     private final Statistics searches = new Statistics();
 
-    /** What follows the rows: behaviour and cost changes. */
-    private final List<String> briefParagraphs = new ArrayList<>();
 
-    private final List<String> fullParagraphs = new ArrayList<>();
-    private int paragraphsLeftOut;
+    private @Nullable List<TestResult> changes;
     private @Nullable Explored explored;
-
-    /** A breadth-first search, what a pass of it means, and its part of the JSON report. */
-    private record Explored(Exploration search, String claim, JsonObject json) {}
-
-    KernelSummary(boolean verbose) {
-        this.verbose = verbose;
-    }
+    private @Nullable CoverageReport coverage;
+    private int unreplayed;
 
     List<TestResult> tests() {
         return tests;
     }
 
-    RunResult result() {
-        return new RunResult(tests, lines());
+    /**
+     * Ends the run. Call it once.
+     *
+     * @param results the {@link #tests}, after the caller has explained them
+     * @param passed what a pass says about the run; if empty, how much was tested
+     */
+    KernelReport report(List<TestResult> results, RunContext context, String passed) {
+        describeMonitors();
+        if (unreplayed > 0) {
+            line(Topic.SKIPPED, Phrases.count(unreplayed, "counterexample") + " that this kernel cannot replay");
+        }
+        List<String> accepted = results.stream()
+                .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
+                .map(TestResult::signature)
+                .distinct()
+                .toList();
+        accepted.forEach(signature -> line(Topic.KNOWN, signature + " (accepted by --baseline)"));
+        if (!accepted.isEmpty()) {
+            caveats.add(accepted.size() + " accepted by --baseline");
+        }
+        RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
+        List<TestResult> all = (context.stop().requested() ? judged.interrupted() : judged).tests();
+        return new KernelReport(
+                new KernelResult(all, changes, caveats, coverage, explored, notes, counters),
+                passed.isEmpty() ? "no new failure in " + extent(all) : passed);
     }
 
-    /**
-     * The result with a sentence for its last line.
-     *
-     * @param passed what a pass says about the run; if empty, how many calls were made
-     */
-    RunResult concluded(List<TestResult> results, RunContext context, String passed) {
-        describeMonitors();
-        RunResult result = context.baseline().apply(new RunResult(results, lines()));
-        if (context.stop().requested()) {
-            result = result.interrupted();
-        }
-        JsonObject json = new JsonObject();
-        json.add("summary", Json.strings(fullLines()));
-        JsonObject numbers = new JsonObject();
-        counters.forEach((name, count) -> numbers.addProperty(name, count));
-        json.add("counters", numbers);
+    private String extent(List<TestResult> all) {
         Explored search = explored;
-        if (search == null) {
-            return new RunResult(result.tests(), result.summary(), sentence(result, passed), json, null);
+        Long calls = counters.get("calls");
+        if (search != null) {
+            return Phrases.count(search.exploration().transitions().size(), "transition")
+                    + (calls == null ? "" : " and " + Phrases.count(calls, "random call"));
         }
-        json.add("exploration", search.json());
-        return new RunResult(
-                result.tests(),
-                result.summary(),
-                sentence(result, search.claim()),
-                json,
-                page(result, CoverageReport.EMPTY));
+        long skipped = all.stream().filter(test -> test.verdict() == Verdict.SKIP).count();
+        return calls != null
+                ? Phrases.count(calls, "call")
+                : Phrases.count(all.size() - skipped, "counterexample") + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
 
     private void describeMonitors() {
@@ -128,139 +122,92 @@ final class KernelSummary {
             return;
         }
         Map<String, Long> invariants = searches.group(Statistics.INVARIANT);
-        brief.add(
-                "tested",
+        line(
+                Topic.TESTED,
                 checks.size() + " TLB and tag rules"
                         + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
         for (MmuRule rule : MmuRule.values()) {
-            counts("monitors", "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
+            counts(Topic.MONITORS, "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
         }
-        searches.group(Statistics.EXEMPTION).forEach((name, count) -> counts("exempted", "%,d times %s", count, name));
-        PageTables.CHECKED.forEach(name -> counts("monitors", "%,d times %s", invariants.getOrDefault(name, 0L), name));
+        searches.group(Statistics.EXEMPTION).forEach((name, count) -> counts(Topic.EXEMPTED, "%,d times %s", count, name));
+        PageTables.CHECKED.forEach(name -> counts(Topic.MONITORS, "%,d times %s", invariants.getOrDefault(name, 0L), name));
         if (searches.get(Statistics.STATES) > 0) {
             counts(
-                    "states",
+                    Topic.STATES,
                     "%,d read; left out: %,d not at rest, and those with hugetlb or two CPUs",
                     searches.get(Statistics.STATES),
                     searches.get(Statistics.BUSY_STATES));
             new TreeSet<>(StateChecks.CHECKED.keySet())
-                    .forEach(name -> counts("states", "%,d times %s", invariants.getOrDefault(name, 0L), name));
+                    .forEach(name -> counts(Topic.STATES, "%,d times %s", invariants.getOrDefault(name, 0L), name));
         }
         for (String prefix : List.of(Statistics.MONITOR, Statistics.EXEMPTION, Statistics.INVARIANT)) {
             searches.group(prefix).forEach((name, count) -> counters.put(prefix + name, count));
         }
     }
 
-    /** Renders the HTML report, given its title. */
-    UnaryOperator<String> page(RunResult result, CoverageReport coverage) {
-        List<String> failures = result.tests().stream()
-                .filter(TestResult::isNewFailure)
-                .map(test -> test.name() + "\n" + test.text() + "\n" + test.detail())
-                .toList();
-        Exploration search = explored == null ? null : explored.search();
-        return title -> PatchPage.html(title, fullLines(), failures, coverage, search);
-    }
-
-    void explored(Exploration search, String claim, JsonObject json) {
-        explored = new Explored(search, claim, json);
+    void explored(Exploration search, JsonObject json) {
+        explored = new Explored(search, json);
         searches.add(search.statistics());
     }
 
-    /** Lines below the rows. Unless {@code shown}, they are only for --verbose and the reports. */
-    void paragraph(List<String> lines, boolean shown) {
-        fullParagraphs.addAll(lines);
-        briefParagraphs.addAll(shown ? lines : List.of());
-        paragraphsLeftOut += shown ? 0 : 1;
-    }
-
-    private String sentence(RunResult result, String passed) {
-        return switch (result.verdict()) {
-            case FAIL -> {
-                List<String> titles = result.tests().stream()
-                        .filter(TestResult::isNewFailure)
-                        .map(test -> Signature.parse(test.signature()).title())
-                        .distinct()
-                        .toList();
-                yield "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(1, titles);
-            }
-            case INCONCLUSIVE, SKIP ->
-                result.tests().stream()
-                        .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
-                        .map(TestResult::message)
-                        .findFirst()
-                        .orElse("no test ran");
-            case PASS, REPRODUCED ->
-                passed.isEmpty()
-                        ? "no new failure in " + Phrases.count(counters.getOrDefault("calls", 0L), "call")
-                        : passed;
-        };
-    }
-
-    List<String> fullLines() {
-        return Stream.of(full.lines(), unwrapped, fullParagraphs)
-                .flatMap(List::stream)
-                .toList();
-    }
-
-    private List<String> lines() {
-        List<String> lines = new ArrayList<>(verbose ? full.lines() : brief.lines(MAX_LINES - unwrapped.size()));
-        lines.addAll(unwrapped);
-        lines.addAll(verbose ? fullParagraphs : briefParagraphs);
-        if (!verbose && paragraphsLeftOut > 0) {
-            lines.add("and " + paragraphsLeftOut + " more; --verbose lists every change");
+    /** Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}. */
+    void compared(List<TestResult> found, boolean strict) {
+        tests.addAll(found);
+        if (!strict || found.isEmpty()) {
+            changes = Stream.concat(Objects.requireNonNullElse(changes, List.<TestResult>of()).stream(), found.stream()).toList();
         }
-        if (verbose) {
-            counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
-        }
-        return lines;
+    }
+
+    /** The verdict's line names it, whatever the verdict. */
+    void caveat(String text) {
+        caveats.add(text);
     }
 
     void add(TestResult test) {
         tests.add(test);
     }
 
-    void line(String label, String text) {
-        brief.add(label, text);
-        full.add(label, text);
+    void line(Topic topic, String text) {
+        notes.add(new Note(topic, text, true));
     }
 
-    /** A line for --verbose and the reports. */
-    void detail(String label, String text) {
-        full.add(label, text);
+    /** A line for the complete report alone. */
+    void detail(Topic topic, String text) {
+        notes.add(new Note(topic, text, false));
     }
 
-    private void counts(String label, String format, Object... values) {
-        detail(label, String.format(Locale.ROOT, format, values));
+    private void counts(Topic topic, String format, Object... values) {
+        detail(topic, String.format(Locale.ROOT, format, values));
     }
 
     /** The text starts with a path. */
     void problem(String text) {
-        unwrapped.add(Output.oneLine(text));
+        line(Topic.FILE, text);
     }
 
     void unshrunk(Path file) {
-        unwrapped.add("a failure was not shrunk; written to " + file);
+        line(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
     void written(Path file, boolean withheld) {
-        unwrapped.add("written to " + file);
+        line(Topic.FILE, "written to " + file);
         if (withheld) {
-            KernelFailures.ADVICE.lines().forEach(unwrapped::add);
+            Redaction.ADVICE.lines().forEach(advice -> line(Topic.FILE, advice));
         }
     }
 
     /** Says which monitors and invariants this guest does not allow. */
     void unmonitored(VmConfig vm) {
         if (!vm.monitored()) {
-            line(SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
+            line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
-            detail("SKIP", "the invariants of pages and swap slots: they need --linux");
+            detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --linux");
         } else {
             Stream.of(Layout.Part.values())
                     .filter(part -> !vm.layout().missing(part).isEmpty())
                     .limit(1)
                     .forEach(first -> line(
-                            SKIPPED,
+                            Topic.SKIPPED,
                             "the invariants of "
                                     + Stream.of(Layout.Part.values())
                                             .skip(first.ordinal())
@@ -274,7 +221,7 @@ final class KernelSummary {
 
     /** Names the kernel. Without swap or MTE the run is INCONCLUSIVE. */
     boolean testable(Capabilities kernel) {
-        line("kernel", "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
+        line(Topic.KERNEL, "Linux " + kernel.release() + " under QEMU, " + kernel.pageSize() / 1024 + " KB pages");
         boolean swaps = Stream.of(Feature.ZRAM, Feature.BRD, Feature.LOOP).anyMatch(kernel::has);
         if (swaps && kernel.has(Feature.MTE)) {
             return true;
@@ -291,18 +238,15 @@ final class KernelSummary {
     void replayed(List<TestResult> results) {
         Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
         results.forEach(test -> verdicts.merge(test.verdict(), 1, Integer::sum));
-        int skipped = verdicts.getOrDefault(Verdict.SKIP, 0);
-        brief.add("tested", Phrases.count(results.size() - skipped, "replayed counterexample"));
-        if (skipped > 0) {
-            brief.add(SKIPPED, Phrases.count(skipped, "counterexample") + " that this kernel cannot replay");
-        }
+        unreplayed = verdicts.getOrDefault(Verdict.SKIP, 0);
+        line(Topic.TESTED, Phrases.count(results.size() - unreplayed, "replayed counterexample"));
         detail(
-                "replayed",
+                Topic.REPLAYED,
                 results.size() + " counterexamples"
                         + verdicts.entrySet().stream()
                                 .map(entry -> ", " + entry.getValue() + " " + entry.getKey())
                                 .collect(Collectors.joining()));
-        results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail("SKIP", reason(skip)));
+        results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail(Topic.REPLAYED, "SKIP " + skip.name() + ": " + skip.message()));
     }
 
     /** Names the failures that were excused, by their rules. */
@@ -314,24 +258,17 @@ final class KernelSummary {
                         .add(bug.signature().title());
             }
         }
-        titles.forEach((rule, some) -> {
-            brief.add("known", Phrases.first(KNOWN_SHOWN, List.copyOf(some)) + " (" + rule.id() + ")");
-            detail("known", String.join(", ", some) + " (" + rule.text() + ")");
-        });
+        titles.forEach((rule, some) -> line(Topic.KNOWN, String.join(", ", some) + " (" + rule.text() + ")"));
     }
 
     /** Failures of the base on programs that the patched kernel passes. */
     void fixed(List<Finding> findings) {
         List<String> names = findings.stream()
-                .map(finding -> finding.failure().sensitive()
-                        ? finding.failure().title()
-                        : finding.signature().toString())
+                .map(Redaction::name)
                 .distinct()
                 .toList();
         names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));
-        if (!names.isEmpty()) {
-            line("fixed", names.get(0) + (names.size() > 1 ? "; and " + (names.size() - 1) + " more, see --json" : ""));
-        }
+        names.forEach(name -> line(Topic.FIXED, name));
     }
 
     void searched(Campaign campaign, Search.Result search) {
@@ -340,12 +277,12 @@ final class KernelSummary {
         long abandoned = done.group("abandoned ").values().stream()
                 .mapToLong(Long::longValue)
                 .sum();
-        brief.add(
-                "tested",
-                Phrases.count(done.get("calls"), "call") + ", " + Phrases.count(done.get("races"), "race") + ", "
+        line(
+                Topic.TESTED,
+                Phrases.count(done.get("calls"), "random call") + ", " + Phrases.count(done.get("races"), "race") + ", "
                         + Phrases.count(done.get("injected failures"), "injected failure"));
         counts(
-                "searched",
+                Topic.SEARCHED,
                 "%,d calls of %d kinds, %,d programs (%,d abandoned), seed %d",
                 done.get("calls"),
                 done.group("call ").size(),
@@ -353,21 +290,21 @@ final class KernelSummary {
                 abandoned,
                 campaign.seed());
         counts(
-                "pages",
-                "%,d swapped out, %,d in, %,d to zswap, %,d migrated",
+                Topic.SEARCHED,
+                "%,d pages swapped out, %,d in, %,d to zswap, %,d migrated",
                 done.get("vmstat pswpout"),
                 done.get("vmstat pswpin"),
                 done.get("vmstat zswpout"),
                 done.get("vmstat pgmigrate_success"));
         counts(
-                "stress",
+                Topic.SEARCHED,
                 "%,d races (%,d on two CPUs), %,d injected failures",
                 done.get("races"),
                 done.get("races on two CPUs"),
                 done.get("injected failures"));
         counts(
-                "checks",
-                "%,d of results, %,d for leaks, %,d of contpte blocks",
+                Topic.SEARCHED,
+                "%,d checks of results, %,d for leaks, %,d of contpte blocks",
                 done.get("calls") - done.get("calls unchecked"),
                 done.get("leak checks"),
                 done.get(Statistics.INVARIANT + ContpteRule.WHOLE.title()));
@@ -385,16 +322,12 @@ final class KernelSummary {
 
     /** With {@code gaps}, the default summary too lists the built lines that never ran. */
     void covered(CoverageReport report, boolean gaps) {
-        line("coverage", report.summary());
-        for (Gap gap : report.gaps()) {
-            detail("untested", gap.text());
-            if (gaps) {
-                brief.add("untested", gap.text());
-            }
-        }
-        report.places(Status.NOT_BUILT).forEach(place -> line("untested", "not built, " + place));
-        report.places(Status.FOLDED).forEach(place -> line("uncounted", place));
-        report.places(Status.EXEMPT).forEach(place -> line("uncounted", place));
+        line(Topic.COVERAGE, report.summary());
+        coverage = report;
+        report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), gaps)));
+        report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
+        report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
+        report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
     }
 
     private static List<TestResult> skips(Capabilities kernel, Statistics done) {
@@ -425,16 +358,8 @@ final class KernelSummary {
 
     private void skipped(List<TestResult> skips) {
         tests.addAll(skips);
-        skips.forEach(skip -> detail("SKIP", reason(skip)));
-        if (skips.size() <= REASONS_SHOWN) {
-            skips.forEach(skip -> brief.add(SKIPPED, reason(skip)));
-        } else {
-            List<String> names = skips.stream().map(TestResult::name).toList();
-            brief.add(SKIPPED, Phrases.first(SKIPS_SHOWN, names) + "; --verbose gives the reasons");
-        }
-    }
-
-    private static String reason(TestResult skip) {
-        return skip.name() + ": " + skip.message();
+        Map<String, List<String>> byReason = new LinkedHashMap<>();
+        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), any -> new ArrayList<>()).add(skip.name()));
+        byReason.forEach((reason, names) -> line(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 }

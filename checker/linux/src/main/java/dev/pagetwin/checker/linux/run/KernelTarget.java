@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import java.util.function.Consumer;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
@@ -42,33 +43,30 @@ public record KernelTarget(
 
     @Override
     public RunResult check(RunContext context) {
-        KernelSummary summary = new KernelSummary(verbose);
-        KernelRun.run(this, context, summary, KernelRun::check);
-        return summary.concluded(summary.tests(), context, "");
+        return run(context, KernelRun::check, "").written(context, verbose);
     }
 
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
-        KernelSummary summary = new KernelSummary(verbose);
-        KernelRun.run(
-                this,
-                context,
-                summary,
-                run -> run.explore(request, new ExploreReport.Policy(false, (both, change) -> "")));
-        return summary.concluded(summary.tests(), context, "");
+        ExploreReport.Policy policy = new ExploreReport.Policy(false, (cex, change) -> "");
+        return run(context, run -> run.explore(request, policy), "").written(context, verbose);
     }
 
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInput::read).toList();
-        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.replay(inputs))
-                .result();
+        return run(context, run -> run.replay(inputs, false), "").listed();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInput.readCalls(file);
-        return KernelRun.run(this, context, new KernelSummary(verbose), run -> run.shrink(calls, file))
-                .result();
+        return run(context, run -> run.shrink(calls, file), KernelRun.SHRUNK).listed();
+    }
+
+    private KernelReport run(RunContext context, Consumer<KernelRun> command, String passed) {
+        KernelSummary summary = new KernelSummary();
+        KernelRun.run(this, context, summary, command);
+        return summary.report(summary.tests(), context, passed);
     }
 }

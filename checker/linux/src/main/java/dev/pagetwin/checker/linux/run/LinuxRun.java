@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -78,17 +79,17 @@ final class LinuxRun implements AutoCloseable {
     LinuxRun(LinuxTarget target, RunContext given) {
         this.target = target;
         this.request = target.request();
-        summary = new KernelSummary(request.verbose());
+        summary = new KernelSummary();
         gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
         kernels = new LinuxKernels(target, series, given);
         int patches = series.patches().size();
         summary.line(
-                "series",
+                Topic.SERIES,
                 patches == 0
                         ? "none: testing the tree itself"
                         : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
-        series.notes().forEach(note -> summary.line("series", note));
+        series.notes().forEach(note -> summary.line(Topic.SERIES, note));
         if (patches == 0 && request.noFunctionalChange()) {
             throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
         }
@@ -103,7 +104,7 @@ final class LinuxRun implements AutoCloseable {
         } catch (BadInput e) {
             broken = e;
             summary.line(
-                    "base",
+                    Topic.BASE,
                     "does not build, so failures cannot be blamed on the series: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
         }
@@ -125,20 +126,20 @@ final class LinuxRun implements AutoCloseable {
         search = repeats ? target.search().withFixedSeed() : target.search();
         stacks = new Stacks(patched, target.setup().toolchain());
         summary.detail(
-                "build",
+                Topic.BUILD,
                 Phrases.count(patched.compiled() + (base == null ? 0 : base.compiled()), "file") + " compiled");
         Path config = request.config();
         summary.line(
-                "config",
+                Topic.CONFIG,
                 (config == null ? "default" : config.toString())
                         + (request.debug() ? ", debug" : "")
                         + patched.notes().stream().map(note -> "; " + note).collect(Collectors.joining()));
     }
 
-    RunResult check() {
+    KernelReport check() {
         if (series.patches().isEmpty()) {
             budget();
-            return alone(run -> run.check(tree(null, ran -> false)), "");
+            return alone(run -> run.check(tree(null, ran -> false)));
         }
         PatchCoverage coverage = coverage();
         CoverageReport unrun = coverage.lines(new BitSet());
@@ -147,16 +148,16 @@ final class LinuxRun implements AutoCloseable {
                         && !unrun.optimisedAway()
                         && coverage.marks().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
-            summary.line("kernel", "Linux " + LinuxKernels.release(patched) + ", not booted");
+            summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
         budget();
-        coverage.layouts().forEach(note -> summary.line("layout", note));
+        coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
         Base base = bootBase();
         return compare(base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
-                summary.line(KernelSummary.SKIPPED, "the replays and the search, because of --fail-fast");
+                summary.line(Topic.SKIPPED, "the replays and the search, because of --fail-fast");
                 return;
             }
             run.check(tree(base, ran -> gate.wantsMoreSearch(coverage.measure(ran))));
@@ -167,9 +168,9 @@ final class LinuxRun implements AutoCloseable {
         return new KernelRun.Tree((base == null ? patched : base.build()).directory(), seed, policy(base), incomplete);
     }
 
-    RunResult explore(ExploreRequest how) {
+    KernelReport explore(ExploreRequest how) {
         if (series.patches().isEmpty()) {
-            return alone(run -> run.explore(how, policy(null)), "");
+            return alone(run -> run.explore(how, policy(null)));
         }
         Base base = bootBase();
         return compare(base, coverage(), run -> run.explore(how, policy(base)));
@@ -182,12 +183,11 @@ final class LinuxRun implements AutoCloseable {
         return new ExploreReport.Policy(request.noFunctionalChange(), this::culprit);
     }
 
-    private String culprit(Kernels both, Change change) {
+    private String culprit(Finding cex, Change change) {
         return PatchVerdict.firstFailing(series.patches(), patch -> {
                     try {
-                        return both.shows(kernels.vm(kernels.build(patch.after())), change)
-                                ? Verdict.FAIL
-                                : Verdict.PASS;
+                        String value = Change.valueOn(kernels.vm(kernels.build(patch.after())), cex);
+                        return change.difference().was().equals(value) ? Verdict.PASS : Verdict.FAIL;
                     } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
                         return Verdict.SKIP;
                     }
@@ -195,13 +195,13 @@ final class LinuxRun implements AutoCloseable {
                 .text();
     }
 
-    RunResult replay(List<KernelInput> inputs) {
+    KernelReport replay(List<KernelInput> inputs) {
         return series.patches().isEmpty()
-                ? alone(run -> run.replay(inputs), "no new failure in the replayed counterexamples")
-                : compare(bootBase(), coverage(), run -> run.replay(inputs));
+                ? alone(run -> run.replay(inputs, false))
+                : compare(bootBase(), coverage(), run -> run.replay(inputs, request.noFunctionalChange()));
     }
 
-    RunResult shrink(KernelInput.Calls input, Path file) {
+    KernelReport shrink(KernelInput.Calls input, Path file) {
         Base base = bootBase();
         KernelTarget kernel = kernel(kernels.vm(patched), base);
         KernelRun.run(
@@ -211,14 +211,14 @@ final class LinuxRun implements AutoCloseable {
                 context,
                 summary,
                 run -> run.shrink(input, file));
-        return summary.concluded(summary.tests(), context, "the shrunk counterexample fails from the initial state");
+        return summary.report(summary.tests(), context, KernelRun.SHRUNK);
     }
 
     private void budget() {
         Duration time = context.budget().time();
         Long steps = context.budget().steps();
         summary.detail(
-                "budget",
+                Topic.BUDGET,
                 "the work of " + Phrases.count(steps == null ? KernelRun.PATCH_CALLS : steps, "call")
                         + (time == null ? "" : "; " + time.toSeconds() + " s for random programs"));
     }
@@ -233,7 +233,7 @@ final class LinuxRun implements AutoCloseable {
                 PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings);
         for (Knob knob : coverage.knobs()) {
             String state = !knob.writable() ? "read-only" : knob.isAmong(settings) ? "set" : "not set";
-            summary.line("knobs", knob.name() + " (" + knob.kind().text() + ", " + state + ")");
+            summary.line(Topic.KNOBS, knob.name() + " (" + knob.kind().text() + ", " + state + ")");
         }
         return coverage;
     }
@@ -257,14 +257,14 @@ final class LinuxRun implements AutoCloseable {
         Runner runner = runner(vm);
         try {
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
-            refused.forEach((setting, error) -> summary.line("base", "runs without --set " + setting + ": " + error));
+            refused.forEach((setting, error) -> summary.line(Topic.BASE, "runs without --set " + setting + ": " + error));
             List<Setting> taken = vm.settings().stream()
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
             // A failure must come from the same VM in every runner.
             return new Base(build, vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)));
         } catch (GuestException | Runner.Crash e) {
-            summary.line("base", "does not boot: " + e.getMessage());
+            summary.line(Topic.BASE, "does not boot: " + e.getMessage());
             return null;
         }
     }
@@ -316,13 +316,13 @@ final class LinuxRun implements AutoCloseable {
                 request.failFast());
     }
 
-    private RunResult alone(Consumer<KernelRun> command, String passed) {
+    private KernelReport alone(Consumer<KernelRun> command) {
         writeLcov(CoverageReport.EMPTY);
         KernelRun.run(kernel(kernels.vm(patched), null), context, summary, command);
-        return summary.concluded(summary.tests().stream().map(this::withLines).toList(), context, passed);
+        return summary.report(summary.tests().stream().map(this::withLines).toList(), context, "");
     }
 
-    private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
+    private KernelReport compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
         BitSet marks = coverage.marks();
         marks.or(coverage.branches(stacks));
         KernelTarget kernel = kernel(kernels.vm(patched).withMarks(marks), base);
@@ -334,12 +334,14 @@ final class LinuxRun implements AutoCloseable {
         Capabilities features = done.kernel();
         List<TestResult> lost = features == null ? List.of() : lostFeatures(base, features);
         List<TestResult> found = new ArrayList<>(lost);
-        context.baseline().apply(summary.result()).tests().forEach(test -> found.add(withLines(test)));
+        summary.tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
         Set<String> explained = new HashSet<>();
         for (TestResult test : found) {
             Finding finding = done.regressions().get(test.name());
-            if (base == null) {
+            if (test.known() || test.isNewFailure() && context.baseline().accepts(test.signature())) {
+ tests.add(test);
+ } else if (base == null) {
                 tests.add(PatchVerdict.withoutBase(test));
             } else if (finding != null
                     && features != null
@@ -359,7 +361,7 @@ final class LinuxRun implements AutoCloseable {
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
             tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
         }
-        return covered(tests, report, "no new failure; " + report.linesRan());
+        return covered(tests, report, "no new failure");
     }
 
     private TestResult withLines(TestResult test) {
@@ -392,7 +394,9 @@ final class LinuxRun implements AutoCloseable {
     private Verdict after(Series.Patch patch, Finding finding) {
         try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
             // The program may also meet an unrelated bug of the base.
-            return Timing.replay(runner, finding).failures().stream().anyMatch(finding.failure()::sameAs)
+            Timing.Replay replay = Timing.replay(runner, finding);
+            return Regression.shownBy(replay.exact(), finding.failure())
+                    || replay.failures().stream().anyMatch(one -> one.failure().sameAs(finding.failure()))
                     ? Verdict.FAIL
                     : Verdict.PASS;
         } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
@@ -413,7 +417,7 @@ final class LinuxRun implements AutoCloseable {
         });
     }
 
-    private RunResult covered(List<TestResult> results, CoverageReport report, String passed) {
+    private KernelReport covered(List<TestResult> results, CoverageReport report, String passed) {
         writeLcov(report);
         List<TestResult> tests = new ArrayList<>(results);
         TestResult coverage = gate.judge(report);
@@ -421,10 +425,7 @@ final class LinuxRun implements AutoCloseable {
         // A failure ends the search early, and a shortfall is explained below the summary.
         summary.covered(
                 report, coverage.verdict() == Verdict.PASS && tests.stream().noneMatch(TestResult::isNewFailure));
-        RunResult result = summary.concluded(tests, context, passed);
-        result.json().add("coverage", report.json());
-        return new RunResult(
-                result.tests(), result.summary(), result.conclusion(), result.json(), summary.page(result, report));
+        return summary.report(tests, context, passed);
     }
 
     private void writeLcov(CoverageReport report) {

@@ -47,25 +47,25 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult check(RunContext context) {
-        return run(context, LinuxRun::check);
+        return run(context, run -> run.check().written(context, request.verbose()));
     }
 
     @Override
     public RunResult explore(ExploreRequest search, RunContext context) {
-        return run(context, run -> run.explore(search));
+        return run(context, run -> run.explore(search).written(context, request.verbose()));
     }
 
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
         List<KernelInput> inputs =
                 files.stream().map(this::notThePatch).map(KernelInput::read).toList();
-        return run(context, run -> run.replay(inputs));
+        return run(context, run -> run.replay(inputs).listed());
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInput.readCalls(notThePatch(file));
-        return run(context, run -> run.shrink(calls, file));
+        return run(context, run -> run.shrink(calls, file).listed());
     }
 
     private Path notThePatch(Path file) {

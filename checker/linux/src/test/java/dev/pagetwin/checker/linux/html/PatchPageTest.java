@@ -2,6 +2,8 @@ package dev.pagetwin.checker.linux.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.HunkCoverage;
@@ -11,20 +13,20 @@ import org.junit.jupiter.api.Test;
 
 class PatchPageTest {
     @Test
-    void annotatesAndEscapesTheDiff() {
+    void opensWithTheVerdictTheFailureAndTheDiff() {
         var hunk = new Series.Hunk(2, 1, 2, 1);
         var file = new Series.FileChange("mm/a.c", "a\nold\nz\n", "a\n\t<new>\nz\n", List.of(hunk));
         var line = new ChangedLine("mm/a.c", 2, "f", ChangedLine.Status.NEVER_RAN, "");
         var report =
                 new CoverageReport(List.of(new HunkCoverage(file, hunk, List.of(line), false)), List.of(), List.of());
-        assertThat(PatchPage.html("FAIL", List.of("the summary"), List.of("lost\n<tags>"), report, null))
-                .containsSubsequence(
-                        "the summary",
+        var failure = TestResult.of("bug", Verdict.FAIL, "").withDetail("lost\n<tags>").withHtml(() -> "");
+        assertThat(new PatchPage("FAIL: one", List.of(failure), List.of(), List.of(), report, List.of("the summary"), List.of(), null).html())
+                .containsSubsequence("FAIL: one</h1>",
                         "lost\n&lt;tags&gt;",
-                        "mm/a.c:2",
+                        "href=\"bug.html\"", "mm/a.c:2",
                         "1  a",
                         "2 -old",
                         "never ran     2 +        &lt;new&gt;",
-                        "3  z");
+                        "3  z", "<details>", "the summary");
     }
 }

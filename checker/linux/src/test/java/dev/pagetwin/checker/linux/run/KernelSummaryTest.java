@@ -45,7 +45,7 @@ class KernelSummaryTest {
     }
 
     private static RunResult concluded(RunContext context, TestResult... tests) {
-        return context.baseline().apply(new KernelSummary(false).concluded(List.of(tests), context, "all is well"));
+        return new KernelSummary().report(List.of(tests), context, "all is well").listed();
     }
 
     @Test
@@ -54,7 +54,7 @@ class KernelSummaryTest {
         assertThat(concluded(context(), PASSED, UNTESTED).lastLine()).isEqualTo("INCONCLUSIVE: f() never ran");
         assertThat(concluded(context(), UNTESTED, LOST, LOST).lastLine())
                 .isEqualTo("FAIL: found 1 new failure: lost tags");
-        assertThat(concluded(context(LOST.signature()), LOST).lastLine()).isEqualTo("PASS: all is well");
+        assertThat(concluded(context(LOST.signature()), LOST).lastLine()).isEqualTo("PASS: all is well; 1 accepted by --baseline");
     }
 
     @Test
@@ -66,21 +66,23 @@ class KernelSummaryTest {
     }
 
     @Test
-    void theSummaryHasTwelveLinesAndEveryRowButTheReportsHaveAll() {
-        KernelSummary summary = new KernelSummary(false);
-        summary.detail("build", "3 files compiled");
+    void theWorstComesFirstNothingIsCutAndTheFileHasAll() {
+        KernelSummary summary = new KernelSummary();
+        String path = "mm/" + "long/".repeat(20) + "a.c";
+        summary.line(Topic.KERNEL, "Linux");
+        summary.detail(Topic.BUILD, "3 files compiled");
+        summary.replayed(List.of(TestResult.of("old.cex", Verdict.SKIP, "needs KSM")));
+        summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
-            summary.line("note", "the mail number " + i + " was left out");
-            summary.line("untested", "mm/a.c:" + i + " in f()");
+            summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
         }
-        summary.line("kernel", "Linux");
-        summary.unshrunk(out);
-        RunResult result = summary.concluded(List.of(PASSED), context(), "");
-        assertThat(result.summary()).hasSize(12).contains("kernel    Linux");
-        assertThat(String.join("\n", result.summary()))
-                .containsSubsequence("note", "(--verbose)", "untested", "(--verbose)", out.toString())
-                .doesNotContain("compiled");
-        assertThat(result.json().toString()).contains("3 files compiled", "number 29", "mm/a.c:29");
+        RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
+        Path file = out.resolve(KernelReport.FILE);
+        assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
+                .containsSubsequence("lost tags", path + ":4", "in f()", "and 25 more", "a feature", "cannot replay", "Linux", file.toString())
+                .doesNotContain("compiled", "...");
+        assertThat(file).content().startsWith(result.lastLine()).contains("lost tags at call 5", "3 files compiled", path + ":29", "old.cex: needs KSM");
+        assertThat(result.json().toString()).contains("3 files compiled", path + ":29");
     }
 
     @Test

@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.spec.syscall.Call;
+import java.util.stream.Stream;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Arg;
+/**
+ * Changes when a program runs and which page frames it gets, as any harmless patch does.
+ *
+ * @param micros moves a program against the timer tick, and lets reclaim go on longer
+ * @param pages so many are allocated and freed before it
+ */
+public record Disturbance(int micros, int pages) {
+    /** The program to run before one with this setup. */
+    public Program earlier(Call setup) {
+        Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
+        return new Program(
+                Runner.bootSettings(setup).with(Arg.PAGES, pages).with(Arg.SWAP, setup.get(Arg.SWAP)), program.calls());
+    }
+
+    /** The program with a sleep as its first call, and with longer waits. */
+    public Program delay(Program program) {
+        return new Program(
+                program.setup(),
+                Stream.concat(Stream.of(Call.of(CallType.SLEEP)), program.calls().stream())
+                        .map(call -> call.with(Arg.WAIT, call.get(Arg.WAIT) + micros))
+                        .toList());
+    }
+}

@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.kernel.triage;
+
+import dev.pagetwin.checker.kernel.oracle.Regression;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.List;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import java.util.ArrayList;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import java.util.stream.IntStream;
+import java.util.Objects;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+/** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
+record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
+    /** They span a timer tick, and a batch of the per-CPU page lists. */
+    private static final List<Disturbance> DISTURBANCES = IntStream.rangeClosed(1, 24)
+            .mapToObj(i -> new Disturbance(170 * i, 3 * i))
+            .toList();
+    /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
+    private static final int REPEATS = DISTURBANCES.size() / 4;
+
+    /** Null if the program has none. */
+    @Nullable
+    Finding in(List<Program> earlier, Program program) {
+        Outcome ours = tested.run(earlier, program, false);
+        Failure failure =
+                Regression.possible(ours, 1) ? Regression.between(base.run(earlier, program, false), ours) : null;
+        return failure == null ? null : new Finding(earlier, program, failure);
+    }
+
+    Judgement judge(Finding raw, boolean shrink) {
+        Judgement judgement = confirm(raw.cut());
+        if (!shrink || !(judgement instanceof Judgement.New)) {
+            return judgement;
+        }
+        // Shrinking may slip into a difference that timing explains.
+        Judgement shrunk = confirm(Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::again));
+        return shrunk instanceof Judgement.New ? shrunk : judgement;
+    }
+
+    private @Nullable Finding again(Finding finding) {
+        Finding found = in(finding.earlier(), finding.program());
+        return found != null && found.failure().sameAs(finding.failure()) ? found : null;
+    }
+
+    private Judgement confirm(Finding finding) {
+        List<Finding> repeats = new ArrayList<>();
+        for (Disturbance disturbance : DISTURBANCES) {
+            if (stop.requested()) {
+                return new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED);
+            }
+            List<Program> earlier = new ArrayList<>(finding.earlier());
+            earlier.add(disturbance.earlier(finding.program().setup()));
+            Program program = disturbance.delay(finding.program());
+            Outcome theirs = base.run(earlier, program, false);
+            if (Regression.shownBy(theirs, finding.failure().at(finding.failure().call() + 1))) {
+                return new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
+            }
+            Failure failure =
+                    repeats.size() < REPEATS ? Regression.between(theirs, tested.run(earlier, program, false)) : null;
+            if (failure != null && failure.sameAs(finding.failure())) {
+                repeats.add(new Finding(earlier, program, failure));
+            }
+        }
+        return repeats.size() < REPEATS
+                ? new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING)
+                : new Judgement.New(Objects.requireNonNullElse(again(finding), repeats.get(0)));
+    }
+}

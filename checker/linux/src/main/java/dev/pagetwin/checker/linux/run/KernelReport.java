@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.linux.run;
+
+import java.util.Locale;
+import dev.pagetwin.checker.kernel.triage.Signature;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.export.RunReport;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.report.Colours;
+import java.util.regex.Pattern;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import java.util.stream.Stream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.linux.html.PatchPage;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.linux.html.Matrix;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunResult;
+import java.util.List;
+import com.google.gson.JsonObject;
+import java.util.Objects;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.linux.run.KernelResult.Note;
+
+/**
+ * Renders a {@link KernelResult} for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
+ * may leave out whole statements, and then counts them; no statement is cut.
+ *
+ * @param passed what a PASS says, such as {@code no new failure}
+ */
+record KernelReport(KernelResult result, String passed) {
+    static final String FILE = "pagetwin-report.txt";
+
+    private static final int LABEL_WIDTH = 10;
+    /** The rest of 78 columns, or one longer word. */
+    private static final Pattern LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
+
+    private static final int NOTES_SHOWN = 5;
+    private static final int CHANGES_SHOWN = 3;
+
+    /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
+    RunResult written(RunContext context, boolean verbose) {
+        Path file = context.out().resolve(FILE);
+        boolean written = context.tryWrite(() -> Output.write(file, text()));
+        List<String> lines = new ArrayList<>(verbose || !written ? complete() : lines(true, changes()));
+        if (written) {
+            lines.add("complete report: " + file);
+        }
+        return rendered(lines);
+    }
+
+    /** For a command that lists every test, and writes no report file. */
+    RunResult listed() {
+        return rendered(lines(false, List.of()));
+    }
+
+    private RunResult rendered(List<String> lines) {
+        return new RunResult(result.tests(), lines, conclusion(), json(), this::html, true);
+    }
+
+    private Verdict verdict() {
+        return new RunResult(result.tests(), List.of()).verdict();
+    }
+
+    private String conclusion() {
+        List<String> parts = new ArrayList<>(List.of(reason()));
+        CoverageReport coverage = result.coverage();
+        if (verdict() == Verdict.PASS && coverage != null && !coverage.lines().isEmpty()) {
+            parts.add(coverage.linesRan());
+        }
+        if (!changes().isEmpty()) {
+            parts.add(Phrases.count(changes().size(), "behaviour change"));
+        } else if (verdict() == Verdict.PASS && result.changes() != null) {
+            parts.add("no behaviour change");
+        }
+        parts.addAll(result.caveats());
+        return String.join("; ", parts);
+    }
+
+    private String reason() {
+        List<String> titles = result.with(TestResult::isNewFailure).stream()
+                .map(test -> Signature.parse(test.signature()).title())
+                .distinct()
+                .toList();
+        return switch (verdict()) {
+            case FAIL -> "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
+            case INCONCLUSIVE, SKIP -> doubts().stream().map(TestResult::message).findFirst().orElse("no test ran");
+            case PASS, REPRODUCED -> passed;
+        };
+    }
+
+    private List<TestResult> changes() {
+        return Objects.requireNonNullElse(result.changes(), List.of());
+    }
+
+    private List<TestResult> doubts() {
+        return result.with(test -> test.verdict() == Verdict.INCONCLUSIVE);
+    }
+
+    private List<TestResult> problems() {
+        return Stream.concat(result.with(TestResult::isNewFailure).stream(), doubts().stream()).toList();
+    }
+
+    private String text() {
+        List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + conclusion()), ""));
+        for (TestResult test : problems()) {
+            lines.addAll(RunReport.lines(test, Colours.PLAIN));
+            lines.add("");
+        }
+        lines.addAll(complete());
+        return String.join("\n", lines) + "\n";
+    }
+
+    private List<String> complete() {
+        List<String> lines = lines(false, changes());
+        result.counters().forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        return lines;
+    }
+
+    private List<String> lines(boolean brief, List<TestResult> changes) {
+        List<String> lines = new ArrayList<>();
+        for (Topic topic : Topic.values()) {
+            lines.addAll(topic == Topic.CHANGED ? changed(changes, brief) : row(topic, brief));
+        }
+        return lines;
+    }
+
+    private static List<String> changed(List<TestResult> changes, boolean brief) {
+        List<String> lines = new ArrayList<>();
+        int shown = brief ? Math.min(CHANGES_SHOWN, changes.size()) : changes.size();
+        for (TestResult change : changes.subList(0, shown)) {
+            lines.addAll(wrap(Topic.CHANGED.label(), change.message()));
+            change.detail().lines().forEach(lines::add);
+            Stream.ofNullable(change.counterexample()).forEach(file -> lines.add("  written to " + file));
+        }
+        lines.addAll(more(Topic.CHANGED.label(), changes.size() - shown));
+        return lines;
+    }
+
+    private List<String> row(Topic topic, boolean brief) {
+        List<String> texts = result.notes().stream()
+                .filter(note -> note.topic() == topic && (note.brief() || !brief))
+                .map(Note::text)
+                .distinct()
+                .toList();
+        if (topic == Topic.FILE) {
+            return texts.stream().map(Output::oneLine).toList();
+        }
+        List<String> lines = new ArrayList<>();
+        int shown = brief && texts.size() > NOTES_SHOWN + 1 ? NOTES_SHOWN : texts.size();
+        texts.subList(0, shown).forEach(text -> lines.addAll(wrap(lines.isEmpty() ? topic.label() : "", text)));
+        lines.addAll(more("", texts.size() - shown));
+        return lines;
+    }
+
+    private static List<String> more(String label, int count) {
+        return count == 0 ? List.of() : wrap(label, "and " + count + " more in the complete report");
+    }
+
+    private static List<String> wrap(String label, String text) {
+        List<String> lines = new ArrayList<>();
+        LINE.matcher(Output.oneLine(text)).results().forEach(line -> {
+            String start = lines.isEmpty() ? label : "";
+            lines.add(start + " ".repeat(LABEL_WIDTH - start.length()) + line.group());
+        });
+        return lines;
+    }
+
+    private JsonObject json() {
+        JsonObject counters = new JsonObject();
+        result.counters().forEach((name, count) -> counters.addProperty(name, count));
+        JsonObject json = Json.object("summary", Json.strings(lines(false, changes())), "counters", counters);
+        Stream.ofNullable(result.search()).forEach(search -> json.add("exploration", search.json()));
+        Stream.ofNullable(result.coverage()).forEach(coverage -> json.add("coverage", coverage.json()));
+        return json;
+    }
+
+    private String html(String title) {
+        KernelResult.Explored search = result.search();
+        return new PatchPage(
+                        title,
+                        problems(),
+                        Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
+                                .flatMap(topic -> row(topic, true).stream())
+                                .toList(),
+                        changes(),
+                        Objects.requireNonNullElse(result.coverage(), CoverageReport.EMPTY),
+                        lines(true, List.of()),
+                        complete(),
+                        search == null ? null : Matrix.of(search.exploration(), Redaction.transitions(search.exploration())))
+                .html();
+    }
+}

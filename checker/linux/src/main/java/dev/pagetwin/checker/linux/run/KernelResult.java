@@ -1,0 +1,37 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import java.util.Map;
+import java.util.List;
+import com.google.gson.JsonObject;
+import java.util.function.Predicate;
+import dev.pagetwin.checker.kernel.explore.Exploration;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.target.TestResult;
+/**
+ * All that a command on a kernel has found. {@link KernelReport} renders it.
+ *
+ * @param tests they alone decide the verdict
+ * @param changes those of the tests that are behaviour changes and do not fail; null if nothing was compared
+ * @param caveats what the verdict's line names although it does not fail the run, such as {@code 2 new warnings}
+ * @param coverage null without a series
+ * @param search the breadth-first one, if there was any
+ */
+record KernelResult(
+        List<TestResult> tests,
+        @Nullable List<TestResult> changes,
+        List<String> caveats,
+        @Nullable CoverageReport coverage,
+        @Nullable Explored search,
+        List<Note> notes,
+        Map<String, Long> counters) {
+    /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
+    record Note(Topic topic, String text, boolean brief) {}
+
+    /** A breadth-first search, and its part of the JSON report. */
+    record Explored(Exploration exploration, JsonObject json) {}
+
+    List<TestResult> with(Predicate<TestResult> wanted) {
+        return tests.stream().filter(wanted).toList();
+    }
+}

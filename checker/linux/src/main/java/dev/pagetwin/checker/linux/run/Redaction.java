@@ -1,0 +1,49 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import java.util.List;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.explore.Transition;
+/** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */
+final class Redaction {
+    static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
+            + "has it, tell security@kernel.org before you publish anything.";
+
+    private Redaction() {}
+
+    /** A failure is {@code unreleased} if the series under test is shown to cause it. */
+    static boolean withholds(Finding finding, boolean unreleased) {
+        return !unreleased && finding.failure().sensitive();
+    }
+
+    /** The result of a failure. {@code note} follows its message. */
+    static TestResult result(String name, Verdict verdict, Bug bug, String note, boolean unreleased) {
+        Failure failure = bug.finding().failure();
+        return withholds(bug.finding(), unreleased)
+                ? TestResult.of(name, verdict, failure.title() + note)
+                        .withSignature(bug.signature().title())
+                        .withDetail(ADVICE)
+                : TestResult.of(name, verdict, failure.text() + note)
+                        .withSignature(bug.signature().toString())
+                        .withDetail(String.join("\n", KernelCex.listing(bug.finding())) + "\n" + failure.detail());
+    }
+
+    /** The name of a failure of the base. A signature lists the calls that it needs. */
+    static String name(Finding ofBase) {
+        return withholds(ofBase, false) ? ofBase.failure().title() : ofBase.signature().toString();
+    }
+
+    /** If the series fixes such a bug, any program that the base has not run may show it. */
+    static List<Transition> transitions(Exploration search) {
+        boolean fixes = search.ofBase().stream().anyMatch(finding -> withholds(finding, false));
+        return search.transitions().stream()
+                .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
+                .filter(one -> !fixes || one.result() != Transition.Result.PASSED)
+                .toList();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import java.util.stream.Stream;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import java.util.ArrayList;
+import dev.pagetwin.checker.kernel.translate.StepReplay;
+import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.triage.Timing;
+import java.util.List;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.kernel.oracle.Regression;
+/** Replays counterexamples of either format on one kernel. */
+record Replayer(Runner runner, Capabilities kernel) {
+    /**
+     * @param message what was tested, or the reason for a SKIP
+     * @param failures all that showed, whichever the file records; none unless the verdict is FAIL
+     */
+    record Result(Verdict verdict, String message, List<Finding> failures) {
+        Result(Verdict verdict, String message) {
+            this(verdict, message, List.of());
+        }
+    }
+
+    /** A recorded regression is looked for only if the kernel is {@code alone}. Otherwise its base says what is right. */
+    Result replay(KernelInput input, boolean alone) {
+        if (input instanceof KernelInput.Steps steps) {
+            StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
+            return new Result(result.verdict(), result.message(), Stream.ofNullable(result.finding()).toList());
+        }
+        KernelCex cex = ((KernelInput.Calls) input).cex();
+        Finding recorded = cex.finding();
+        for (Program program : recorded.programs()) {
+            Feature missing = kernel.lacks(program);
+            if (missing != null) {
+                return new Result(Verdict.SKIP, "needs " + missing.text() + ": " + kernel.missing().get(missing));
+            }
+        }
+        if (cex.pageSize() != kernel.pageSize()) {
+            return new Result(Verdict.SKIP, "needs pages of " + cex.pageSize() / 1024 + " KB");
+        }
+        Timing.Replay replay = Timing.replay(runner, recorded);
+        List<Finding> failures = new ArrayList<>(replay.failures());
+        if (alone && Regression.shownBy(replay.exact(), recorded.failure())) {
+            failures.add(0, recorded);
+        }
+        String varied = replay.variants() == 0
+                ? ""
+                : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
+        return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(Verdict.FAIL, "", failures);
+    }
+
+    private Result passed(KernelCex cex, Outcome outcome, String varied) {
+        String abandoned = outcome.abandoned();
+        if (!kernel.countsSlabs()
+                && Gauge.named(cex.finding().failure().subject(), cex.pageSize()).filter(Gauge::slab).isPresent()) {
+            return new Result(Verdict.SKIP, KernelSummary.NO_SLABS);
+        }
+        String tested = outcome.program().uses(Arg.UNCHECKED)
+                ? "no failure in this unchecked program"
+                : "every call agrees with the specification";
+        return abandoned == null ? new Result(Verdict.PASS, tested + varied) : new Result(Verdict.INCONCLUSIVE, abandoned);
+    }
+}

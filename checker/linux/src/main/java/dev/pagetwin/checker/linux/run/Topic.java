@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.target.Output;
+/** The rows of a report, in their order: what is wrong, what was not tested, and then what was. */
+enum Topic {
+    BASE,
+    BROKEN,
+    WARNING,
+    /** Behaviour changes come here. */
+    CHANGED,
+    UNTESTED,
+    COSTLIER,
+    CHEAPER,
+    FIXED,
+    KNOWN,
+    FAILED,
+    SKIPPED,
+    UNCOUNTED,
+    LAYOUT,
+    NOTE,
+    SERIES,
+    CONFIG,
+    KNOBS,
+    KERNEL,
+    BASELINE,
+    RESUMED,
+    COVERAGE,
+    TESTED,
+    SHRUNK,
+    LEFT_OUT,
+    BUILD,
+    BUDGET,
+    CORPUS,
+    EXPLORED,
+    RACED,
+    SEARCHED,
+    MONITORS,
+    EXEMPTED,
+    STATES,
+    REPLAYED,
+    /** It has no label and is not wrapped, since its texts have paths. */
+    FILE;
+
+    String label() {
+        return Output.lower(this).replace('_', ' ');
+    }
+}

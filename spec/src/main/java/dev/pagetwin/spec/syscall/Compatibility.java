@@ -1,0 +1,162 @@
+package dev.pagetwin.spec.syscall;
+
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.List;
+import java.util.Set;
+import dev.pagetwin.spec.syscall.Content.Field;
+import dev.pagetwin.spec.syscall.Observation.Fault;
+import dev.pagetwin.spec.syscall.Violation.Kind;
+import dev.pagetwin.spec.syscall.Violation.Mismatch;
+
+/**
+ * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
+ * other data or tags. That also holds for calls that no {@link Rule} defines. This class has every exception.
+ */
+public final class Compatibility {
+    /** Any reference, lock or shortage entitles the kernel to decline these. */
+    private static final Set<CallType> BEST_EFFORT = Set.of(
+            CallType.COLLAPSE,
+            CallType.SPLIT,
+            CallType.SOFT_OFFLINE,
+            CallType.KSWAPD,
+            CallType.DIRECT_RECLAIM,
+            CallType.MEMORY_HOG,
+            CallType.ZRAM_WRITEBACK);
+
+    private Compatibility() {}
+
+    /** The number of calls before the first whose outcome a race, SIGKILL, injected failure or memory limit decides. */
+    public static int comparableCalls(Program program) {
+        return (int) program.calls().stream()
+                .takeWhile(call -> !program.setup().has(Arg.LIMIT))
+                .takeWhile(call -> !call.has(Arg.RACE) && !call.has(Arg.KILL) && !call.has(Arg.FAIL_NTH))
+                .count();
+    }
+
+    /**
+     * Compares two runs of a program up to their first difference. After an allowed one the two are in different states.
+     *
+     * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
+     * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
+     */
+    public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
+        int calls = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
+        for (int i = 0; i < calls; i++) {
+            Call call = program.calls().get(i);
+            Mismatch difference = mayReturnAnything(call) ? null : difference(base.get(i), patched.get(i));
+            if (difference != null && !(call.type() == CallType.MIGRATE && difference.found() >= 0)) {
+                Program soFar = new Program(program.setup(), program.calls().subList(0, i + 1));
+                boolean allowed = difference.kind() == Kind.WRONG_RESULT
+                        ? allowsResult(soFar, call, difference)
+                        : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
+                return allowed ? null : new Violation(difference, message(call, difference)).inCall(i);
+            }
+        }
+        return null;
+    }
+
+    /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */
+    private static boolean mayReturnAnything(Call call) {
+        return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
+    }
+
+    private static @Nullable Mismatch difference(Observation was, Observation now) {
+        if (was.result() != now.result()) {
+            return new Mismatch(Kind.WRONG_RESULT, 0, 0, now.result(), List.of(was.result()));
+        }
+        for (int page = 0; page < Math.min(was.pages().size(), now.pages().size()); page++) {
+            Observation.Access old = was.pages().get(page);
+            Observation.Access access = now.pages().get(page);
+            if (old.fault() != access.fault()) {
+                long fault = old.fault().ordinal();
+                return new Mismatch(Kind.WRONG_FAULT, page, 0, access.fault().ordinal(), List.of(fault));
+            }
+            for (Field field : Field.values()) {
+                int granule = old.content().mismatch(access.content(), field, 0, Content.GRANULES);
+                if (granule >= 0) {
+                    Kind kind = field == Field.DATA ? Kind.WRONG_DATA : Kind.WRONG_TAGS;
+                    long value = old.content().get(field, granule);
+                    return new Mismatch(kind, page, granule, access.content().get(field, granule), List.of(value));
+                }
+            }
+        }
+        return null;
+    }
+
+    /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
+    private static boolean allowsResult(Program program, Call call, Mismatch result) {
+        if (result.allowed().get(0) < 0 || result.found() >= 0) {
+            return true;
+        }
+        List<String> errors = switch (call.type()) {
+            case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
+            case UFFD_MOVE -> List.of("EEXIST", "EAGAIN", "EBUSY");
+            case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
+            case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
+            case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
+                mayUserfault(program) ? List.of("EFAULT") : List.of();
+            case MLOCK -> mayUserfault(program) ? List.of("ENOMEM") : List.of();
+            default -> List.of();
+        };
+        return errors.contains(Errno.text(result.found()));
+    }
+
+    /** The rules decide for as long as they explain the program. */
+    private static boolean allowsAccess(Program program, List<Observation> seen, Observation.Access was, Mismatch now) {
+        if (was.fault() != Fault.NONE) {
+            return true;
+        }
+        Oracle oracle = Oracle.initial(program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0));
+        for (int i = 0; i < program.calls().size(); i++) {
+            Step step = new Step(program.calls().get(i));
+            if (step.predict(oracle.memory()) == null) {
+                return dependsOnZeroPage(program, was, now);
+            }
+            try {
+                oracle = oracle.after(step, List.of(seen.get(i)));
+            } catch (Violation violation) {
+                return i + 1 < program.calls().size() && dependsOnZeroPage(program, was, now);
+            }
+        }
+        return true;
+    }
+
+    /** Whether it is enough that one kernel has discarded a page, or has a page of zeros where the other has none. */
+    private static boolean dependsOnZeroPage(Program program, Observation.Access was, Mismatch now) {
+        boolean discardable = has(program, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
+        if (now.kind() != Kind.WRONG_FAULT) {
+            List<Long> values = List.of(now.found(), now.allowed().get(0));
+            boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
+            return discardable ? filled || values.contains(0L) : filled && values.contains(0L);
+        }
+        boolean mayBeMissing =
+                discardable || was.content().equals(Content.ZERO) || has(program, call -> call.is(Arg.MODE, "minor"));
+        return switch (Fault.values()[(int) now.found()]) {
+            case SIGBUS -> mayBeMissing && mayUserfault(program) && !program.setup().has(Arg.HANDLER);
+            case ERROR -> mayBeMissing && mayUserfault(program);
+            case TAG_CHECK -> discardable;
+            case NONE, SIGSEGV -> false;
+        };
+    }
+
+    private static boolean mayUserfault(Program program) {
+        return has(program, call -> call.type() == CallType.UFFD_REGISTER);
+    }
+
+    private static boolean has(Program program, Predicate<Call> wanted) {
+        return program.calls().stream().anyMatch(wanted);
+    }
+
+    private static String message(Call call, Mismatch value) {
+        String page = "page " + (call.va() + call.get(Arg.OFF) + value.page());
+        return switch (value.kind()) {
+            case WRONG_RESULT -> "returned " + Errno.text(value.found()) + ", and succeeds on the base";
+            case WRONG_FAULT ->
+                page + ": got " + Violation.text(Fault.values()[(int) value.found()]) + ", and no fault on the base";
+            default ->
+                page + ", granule " + value.granule() + ": read " + value.found() + ", and "
+                        + value.allowed().get(0) + " on the base";
+        };
+    }
+}
