@@ -1,0 +1,62 @@
+package dev.pagetwin.checker.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** The headings in the help of a command that takes any target. picocli's own groups cannot span mixins. */
+final class OptionGroups {
+    private record Group(String heading, String options) {}
+
+    private static final List<Group> GROUPS = List.of(
+            new Group(
+                    "Linux tree and patch series",
+                    "--linux --patch --config --debug --no-functional-change --fail-under --lcov"),
+            new Group("Kernel image", "--kernel --modules"),
+            new Group("Guest, with --linux or --kernel", "--append --set --root --fail-fast"),
+            new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
+            new Group("C source", "--source"),
+            new Group(
+                    "Design and model",
+                    "--design --classpath --preset --bug --spec-only --symmetry --exhaustive --memory --races"),
+            new Group(
+                    "Search and budget",
+                    "--for --steps --depth --seed --counterexamples --threads --checkpoint --every --resume"),
+            new Group("Cluster", "--engine --master --shards --conf"),
+            new Group(
+                    "Verdict and reports",
+                    "--baseline --bisect --out --verbose --html --json --ktap --junit-xml --sarif"));
+
+    private OptionGroups() {}
+
+    static void apply(CommandLine command) {
+        if (command.getCommandSpec().mixins().values().stream()
+                .anyMatch(mixin -> mixin.userObject() instanceof TargetOptions)) {
+            command.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING);
+            command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, OptionGroups::render);
+        }
+    }
+
+    private static String render(Help help) {
+        List<OptionSpec> rest = new ArrayList<>(help.commandSpec().options());
+        StringBuilder text = new StringBuilder();
+        for (Group group : GROUPS) {
+            List<OptionSpec> options = new ArrayList<>();
+            for (String name : group.options().split(" ")) {
+                rest.stream().filter(one -> one.longestName().equals(name)).forEach(options::add);
+            }
+            rest.removeAll(options);
+            text.append(section(help, group.heading(), options));
+        }
+        return text + section(help, "General", rest);
+    }
+
+    private static String section(Help help, String heading, List<OptionSpec> options) {
+        Help.Layout layout = help.createDefaultLayout();
+        layout.addOptions(options, help.parameterLabelRenderer());
+        return options.isEmpty() ? "" : help.createHeading("%n" + heading + ":%n") + layout;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.options.Interrupt;
+import dev.pagetwin.checker.options.Pagetwin;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine.Model.OptionSpec;
+
+class OptionGroupsTest {
+    private static final Pattern OPTION = Pattern.compile("(?m)^  (?:-\\w,|   ) (--[\\w-]+)");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"check", "explore", "replay", "shrink"})
+    void helpListsEveryOptionOnceUnderItsTarget(String command) {
+        String help = Ran.of(command, "--help").out();
+        assertThat(options(help)).containsExactlyInAnyOrderElementsOf(declared(command));
+        assertThat(under("Linux tree and patch series", help)).startsWith("--linux", "--patch", "--config");
+        assertThat(under("Kernel image", help)).containsExactly("--kernel", "--modules");
+        assertThat(under("C source", help)).containsExactly("--source");
+        assertThat(under("Design and model", help)).startsWith("--design", "--classpath");
+        assertThat(under("General", help))
+                .as("a new option needs a place in OptionGroups")
+                .containsExactlyInAnyOrder("--help", "--version", "--trace", "--quiet", "--progress");
+        assertThat(help).as("an empty group").doesNotContain(":\n\n");
+        assertThat(Ran.of("help", command).out()).isEqualTo(help);
+    }
+
+    private static List<String> declared(String command) {
+        Pagetwin root = new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter())));
+        return Commands.USER.parser(root, command).getSubcommands().get(command).getCommandSpec().options().stream()
+                .filter(option -> !option.hidden())
+                .map(OptionSpec::longestName)
+                .toList();
+    }
+
+    private static List<String> under(String heading, String help) {
+        return options(help.split("\n" + heading + ":\n")[1].split("\n\n")[0]);
+    }
+
+    private static List<String> options(String text) {
+        return OPTION.matcher(text).results().map(match -> match.group(1)).toList();
+    }
+}
