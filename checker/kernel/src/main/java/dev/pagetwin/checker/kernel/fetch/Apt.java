@@ -58,19 +58,16 @@ final class Apt {
         }
     }
 
-    /** Throws {@link SetupException} if the host lacks apt, dpkg or the keyring. */
-    static void check(Mirror mirror) {
-        for (String name : List.of("apt-get", "apt-cache", "apt-config", "dpkg", "dpkg-deb")) {
-            if (Subprocess.onPath(name) == null) {
-                throw new SetupException("found no " + name
-                        + " to fetch with; pass your own --kernel IMAGE, and install QEMU " + Qemu.OLDEST
-                        + " or newer and a cross compiler (Fedora: qemu-system-aarch64 gcc-aarch64-linux-gnu;"
-                        + " Arch: qemu-system-aarch64 aarch64-linux-gnu-gcc)");
-            }
-        }
-        if (!Files.isReadable(mirror.keyring())) {
-            throw new SetupException(mirror.keyring() + ": found nothing, expected Debian's keys "
-                    + "(package debian-archive-keyring), without which no signature can be checked");
+    static boolean available() {
+        return HostPackages.missing(List.of("apt-get", "apt-cache", "apt-config", "dpkg", "dpkg-deb"))
+                .isEmpty();
+    }
+
+    /** Throws {@link SetupException} if the host lacks apt or dpkg. */
+    static void check() {
+        if (!available()) {
+            throw new SetupException("found no apt to fetch Debian's packages with; "
+                    + "test your own kernel with check --linux TREE or check --kernel IMAGE");
         }
     }
 
@@ -94,7 +91,7 @@ final class Apt {
         if (!result.succeeded()) {
             String hint = result.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + result.errorLine() + hint);
+                    + mirror.sites(shared()).main() + ": cannot be fetched, " + result.errorLine() + hint);
         }
         updated = true;
     }
@@ -114,11 +111,35 @@ final class Apt {
             Files.write(directory.resolve("status"), new byte[0]);
             Files.write(
                     directory.resolve("etc/sources.list"),
-                    suite.lines(mirror.sites(directory), mirror.keyring(), architecture));
+                    suite.lines(mirror.sites(shared()), keyring(), architecture));
             Files.write(directory.resolve("apt.conf"), settings());
         } catch (IOException e) {
             throw Directories.failed(directory, e);
         }
+    }
+
+    /** What is fetched once for all suites. */
+    private Path shared() {
+        return directory.resolveSibling("shared");
+    }
+
+    /** Bookworm's keys sign all that we fetch. Ubuntu 22.04 lacks them, but can verify bullseye, which has them. */
+    private Path keyring() throws IOException {
+        Path host = mirror.keys(shared());
+        if (suite == Suite.BULLSEYE
+                || Files.readString(host, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
+            return host;
+        }
+        Path newer = shared().resolve("newer-keys");
+        if (!Files.exists(newer)) {
+            new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, doing)
+                    .install(
+                            List.of(Mirror.KEYRING_PACKAGE),
+                            newer,
+                            shared(),
+                            (root, to) -> Files.copy(Path.of(root + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
+        }
+        return newer.resolve("keys.gpg");
     }
 
     private List<String> settings() {
@@ -270,7 +291,7 @@ final class Apt {
                 .toList();
         if (!result.succeeded() || packages.size() < wanted.size()) {
             throw new SetupException(suite.word() + " at "
-                    + mirror.sites(directory).main() + ": cannot be fetched, " + result.errorLine());
+                    + mirror.sites(shared()).main() + ": cannot be fetched, " + result.errorLine());
         }
         return packages;
     }

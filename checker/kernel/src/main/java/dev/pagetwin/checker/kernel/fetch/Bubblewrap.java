@@ -4,6 +4,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +14,27 @@ import java.util.List;
 final class Bubblewrap {
     static final String PROGRAM = "bwrap";
 
+    /** Ubuntu's sysctl. If it is 1, only a program with an AppArmor profile can use user namespaces. */
+    static final Path RESTRICTION = Path.of("/proc/sys/kernel/apparmor_restrict_unprivileged_userns");
+
     private Bubblewrap() {}
+
+    /** What to do if no bubblewrap works. A profile is bound to a path, so a fetched one has none. */
+    static String advice(Path restriction) {
+        String profile = "AppArmor restricts user namespaces: as root, run apt-get install bubblewrap, and on Ubuntu"
+                + " 24.04 also apt-get install apparmor-profiles && cp"
+                + " /usr/share/apparmor/extra-profiles/bwrap-userns-restrict /etc/apparmor.d &&"
+                + " systemctl reload apparmor; or, ";
+        return (isSet(restriction) ? profile : "") + "if you trust the code under test, give --no-sandbox";
+    }
+
+    private static boolean isSet(Path sysctl) {
+        try {
+            return Files.readAllLines(sysctl).contains("1");
+        } catch (IOException absent) {
+            return false;
+        }
+    }
 
     /** Throws {@link SetupException} unless a confined shell can write one directory, and not its neighbours. */
     static Sandbox trial(Path program, Path scratch) {
@@ -34,6 +55,15 @@ final class Bubblewrap {
             }
         });
         return sandbox;
+    }
+
+    /** Deletes a fetched one that does not work, since it would hide the one that the user installs next. */
+    static void discard(Path directory) {
+        try {
+            Directories.delete(directory);
+        } catch (IOException e) {
+            throw Directories.failed(directory, e);
+        }
     }
 
     static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {

@@ -38,6 +38,7 @@ final class Compiler {
             """;
 
     private static final String TRIPLET = "aarch64-linux-gnu-";
+    static final String PROGRAM = TRIPLET + "gcc";
     private static final List<String> BINUTILS =
             List.of("ar", "as", "ld", "nm", "objcopy", "objdump", "readelf", "strip", "addr2line");
 
@@ -49,12 +50,12 @@ final class Compiler {
     /** The cross compilers on PATH, and on arm64 the native one. */
     static List<Path> onPath() {
         boolean arm64 = System.getProperty("os.arch", "").equals("aarch64");
-        return Setup.onPath(arm64 ? List.of(TRIPLET + "gcc", "gcc") : List.of(TRIPLET + "gcc"));
+        return Setup.onPath(arm64 ? List.of(PROGRAM, "gcc") : List.of(PROGRAM));
     }
 
     /** The gcc that {@link #fetch} leaves in a directory. */
     static Path in(Path directory) {
-        return directory.resolve("tools").resolve(TRIPLET + "gcc");
+        return directory.resolve("tools").resolve(PROGRAM);
     }
 
     /** Throws {@link SetupException} unless this gcc and the binutils beside it work in the sandbox. */

@@ -31,8 +31,7 @@ record GuestFiles(KernelCache cache) {
         Path plugin = path("plugin");
         if (!Checksums.intact(plugin)) {
             if (Subprocess.onPath("cc") == null) {
-                throw new SetupException(
-                        "found no cc on PATH to compile the QEMU plugin; install gcc and libc6-dev (Fedora, Arch: gcc)");
+                throw new SetupException(HostPackages.advice(List.of("cc")));
             }
             Compiler.compile("cc", List.of("-O2", "-shared", "-fPIC"), sources("plugin"), plugin, cache.scratch());
         }

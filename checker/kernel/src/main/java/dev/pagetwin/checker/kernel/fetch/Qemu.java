@@ -54,6 +54,16 @@ final class Qemu {
         return version;
     }
 
+    /** Whether PATH has a QEMU that {@link #version} accepts. */
+    static boolean isInstalled(Path scratch) {
+        Path program = Subprocess.onPath(PROGRAM);
+        try {
+            return program != null && !version(program, scratch).isEmpty();
+        } catch (SetupException unusable) {
+            return false;
+        }
+    }
+
     /** Throws {@link SetupException} unless this machine starts, with the plugin, and runs a few instructions. */
     static void trial(VmHost host, Path scratch) throws IOException {
         VmConfig vm = new VmConfig(host, scratch.resolve(TRIAL_IMAGE), scratch.resolve("initramfs"), TRIAL_MEGABYTES);

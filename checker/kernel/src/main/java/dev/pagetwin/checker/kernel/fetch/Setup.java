@@ -86,6 +86,10 @@ public final class Setup {
                 tryQemu(qemu.toAbsolutePath());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
+            if (!missing(true).isEmpty()) {
+                // Whoever has to install something wants to do so once.
+                require(missingForBuilds());
+            }
             Path program = host().qemu();
             for (KernelVersion flavour : flavours) {
                 KernelImage image = kernel(flavour);
@@ -106,6 +110,7 @@ public final class Setup {
     /** Prepares a stock version, or paths as {@link BuiltKernel#at} takes them. */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
+            require(missing(!Files.exists(new GuestFiles(cache).path("executor"))));
             if (BuiltKernel.names(kernel)) {
                 KernelImage own = new BuiltKernel(cache)
                         .at(kernel.stream().map(Path::of).toList(), modules)
@@ -136,6 +141,46 @@ public final class Setup {
     /** The tools that build a kernel. */
     public Toolchain toolchain() {
         return locked(this::compiler);
+    }
+
+    /** Names, in one {@link SetupException}, all that the user must install to build and boot a kernel. */
+    public void checkHost() {
+        require(locked(this::missingForBuilds));
+    }
+
+    private List<String> missingForBuilds() {
+        List<String> missing = missing(true);
+        missing.addAll(HostPackages.missing(List.of("patch")));
+        missing.addAll(HostPackages.missing(HostPackages.KBUILD));
+        return missing;
+    }
+
+    /** The programs that a guest needs, and that are not installed, cached or within apt's reach. */
+    private List<String> missing(boolean crossCompiler) {
+        List<String> missing = new ArrayList<>();
+        if (!Apt.available()) {
+            if (sandbox == null && !Files.exists(cache.bubblewrapDirectory())) {
+                missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
+            }
+            if (!Files.exists(cache.qemuDirectory()) && !Qemu.isInstalled(cache.scratch())) {
+                missing.add(Qemu.PROGRAM);
+            }
+            if (crossCompiler
+                    && !Files.exists(cache.compilerDirectory())
+                    && Compiler.onPath().isEmpty()) {
+                missing.add(Compiler.PROGRAM);
+            }
+        }
+        if (!Files.exists(new GuestFiles(cache).path("plugin"))) {
+            missing.addAll(HostPackages.missing(List.of("cc")));
+        }
+        return missing;
+    }
+
+    private static void require(List<String> missing) {
+        if (!missing.isEmpty()) {
+            throw new SetupException(HostPackages.advice(missing));
+        }
     }
 
     private VmConfig configure(KernelImage image, int megabytes) {
@@ -200,14 +245,14 @@ public final class Setup {
     }
 
     private Apt apt(Suite suite, String architecture) {
-        Apt.check(mirror);
+        Apt.check();
         return apts.computeIfAbsent(
                 suite.word() + "-" + architecture,
                 name -> new Apt(cache.root().resolve("apt").resolve(name), suite, architecture, mirror, doing));
     }
 
     private Apt hosts() {
-        Apt.check(mirror);
+        Apt.check();
         return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
     }
 
@@ -240,6 +285,13 @@ public final class Setup {
                 say.accept(name + ": passing over " + e.getMessage());
             }
         }
+        if (usesPath && !Apt.available()) {
+            String program = Directories.name(cached);
+            throw new SetupException(
+                    candidates.isEmpty()
+                            ? HostPackages.advice(List.of(program))
+                            : "found no working " + program + ", and no apt to fetch another");
+        }
         reportFetched(name, fetch.get());
         return trial.apply(cached);
     }
@@ -258,10 +310,11 @@ public final class Setup {
                     () -> Bubblewrap.fetch(hosts(), directory, cache.scratch()));
             return sandbox;
         } catch (SetupException e) {
+            if (!stop.requested()) {
+                Bubblewrap.discard(directory);
+            }
             throw new SetupException(
-                    "no sandbox can be made: " + e.getMessage()
-                            + "; if you trust the code under test, give --no-sandbox",
-                    e);
+                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.RESTRICTION), e);
         }
     }
 

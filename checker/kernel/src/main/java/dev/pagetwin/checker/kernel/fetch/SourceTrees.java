@@ -52,7 +52,7 @@ public final class SourceTrees {
     }
 
     private String fetch(String version, List<String> directories, Path tree) {
-        Apt.check(mirror);
+        Apt.check();
         String[] found = new String[1];
         Directories.beside(cache.root().resolve("sources/.scratch"), work -> {
             KernelVersion.Offer offer = KernelVersion.of(version)

@@ -5,6 +5,8 @@ import java.util.List;
 
 /** A Debian suite and its security suite, as named in sources.list. */
 enum Suite {
+    /** Only for its keys. */
+    BULLSEYE("bullseye", ""),
     BOOKWORM("bookworm", "bookworm-security"),
     BOOKWORM_BACKPORTS("bookworm-backports", ""),
     TRIXIE("trixie", "trixie-security"),

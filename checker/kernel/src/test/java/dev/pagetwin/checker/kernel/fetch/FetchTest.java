@@ -53,11 +53,11 @@ class FetchTest {
                         Mirror.sitesIn(
                                 vendor
                                         + "trixie main http://vendor/debian\ntrixie-updates main http://m/d\ntrixie-security main http://s/d"))
-                .isEqualTo(new Mirror.Sites("http://m/d", "http://s/d"));
+                .contains(new Mirror.Sites("http://m/d", "http://s/d"));
         assertThat(Mirror.sitesIn(vendor + "unstable main http://m/debian"))
-                .isEqualTo(new Mirror.Sites("http://m/debian", "http://m/debian-security"));
-        assertThatThrownBy(() -> Mirror.sitesIn(vendor + "noble-updates main http://m/ubuntu"))
-                .hasMessageContaining("--mirror");
+                .contains(new Mirror.Sites("http://m/debian", "http://m/debian-security"));
+        assertThat(Mirror.sitesIn("stable main http://vendor/debian\nnoble-updates main http://m/ubuntu"))
+                .isEmpty();
     }
 
     @Test

@@ -122,6 +122,7 @@ class ToolsTest {
                 .hasMessageStartingWith("no sandbox can be made")
                 .hasMessageEndingWith("--no-sandbox");
         assertThat(messages).singleElement().asString().endsWith("does not confine writes");
+        assertThat(cache.bubblewrapDirectory()).as("it would hide one on PATH").doesNotExist();
         assertThat(setup().withoutSandbox()
                         .prepare(List.of("6.12"), null)
                         .vm()
@@ -129,6 +130,15 @@ class ToolsTest {
                         .sandbox()
                         .confines())
                 .isFalse();
+    }
+
+    @Test
+    void anAppArmorProfileIsAdvisedOnlyUnderTheRestriction() throws IOException {
+        Path sysctl = temp.resolve("sysctl");
+        assertThat(Bubblewrap.advice(sysctl)).doesNotContain("AppArmor");
+        assertThat(Bubblewrap.advice(Files.writeString(sysctl, "0\n"))).doesNotContain("AppArmor");
+        assertThat(Bubblewrap.advice(Files.writeString(sysctl, "1\n")))
+                .contains("apt-get install bubblewrap", "bwrap-userns-restrict");
     }
 
     @Test

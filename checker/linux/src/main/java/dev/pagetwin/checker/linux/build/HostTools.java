@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.build;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.HostPackages;
 import dev.pagetwin.checker.target.BadInput;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,9 +11,6 @@ import java.util.List;
 
 /** The programs of the host that kbuild runs. pagetwin does not fetch these. */
 final class HostTools {
-    private static final List<String> NAMES =
-            List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid");
-
     /** gcc also needs the C library's headers, and flex and bison need m4. */
     private static final String TRIAL = """
             printf '#include <stdio.h>\\nint main(void) { return 0; }\\n' >a.c; gcc -pipe a.c; ./a.out
@@ -25,18 +23,10 @@ final class HostTools {
 
     private HostTools() {}
 
-    static List<String> missing() {
-        return NAMES.stream().filter(name -> Subprocess.onPath(name) == null).toList();
-    }
-
-    /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one is missing or does not work. */
+    /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one does not work. */
     static Sandbox addTo(Sandbox sandbox, Path scratch) {
-        if (!missing().isEmpty()) {
-            throw new BadInput(
-                    "building a kernel needs programs that are not installed: " + String.join(", ", missing()));
-        }
         Sandbox all = sandbox;
-        for (String name : NAMES) {
+        for (String name : HostPackages.KBUILD) {
             Path program = Subprocess.onPath(name);
             all = program == null ? all : all.running(program);
         }

@@ -9,8 +9,8 @@ public final class MirrorOptions {
     @Option(
             names = "--mirror",
             paramLabel = "URL",
-            description =
-                    "Where to fetch from; security updates are at URL-security. Default: the Debian mirror in apt's sources.")
+            description = "Where to fetch from; security updates are at URL-security. "
+                    + "Default: the Debian mirror in apt's sources, else Debian's own.")
     private @Nullable String mirror;
 
     @Option(names = "--allow-expired", description = "Accept package lists that are correctly signed but expired.")

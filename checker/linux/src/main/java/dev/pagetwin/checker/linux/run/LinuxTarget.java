@@ -76,8 +76,11 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        try (LinuxRun run = new LinuxRun(this, OverallProgress.in(context))) {
-            return command.apply(run);
+        try {
+            setup.checkHost();
+            try (LinuxRun run = new LinuxRun(this, OverallProgress.in(context))) {
+                return command.apply(run);
+            }
         } catch (SetupException e) {
             throw context.stop().requested()
                     ? new Unsupported("INCONCLUSIVE: interrupted during setup")

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.HostPackages;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
@@ -69,7 +70,7 @@ class KernelBuilderTest {
 
     @BeforeEach
     void createTree() throws IOException {
-        assumeTrue(HostTools.missing().isEmpty(), "needs the tools that build a kernel");
+        assumeTrue(HostPackages.missing(HostPackages.KBUILD).isEmpty(), "needs the tools that build a kernel");
         createTree("linux");
     }
 
