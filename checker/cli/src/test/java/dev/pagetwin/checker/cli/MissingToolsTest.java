@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Hosts whose PATH has only the programs that a test installs. */
 class MissingToolsTest {
     private static final String PATH_PROPERTY = "pagetwin.env.PATH";
-    private static final String BASE = "bash awk find setsid perl";
+    private static final String BASE = "bash awk find setsid flock perl";
     private static final String BUILD = BASE + " cc gcc patch make flex bison bc aarch64-linux-gnu-gcc";
 
     @TempDir

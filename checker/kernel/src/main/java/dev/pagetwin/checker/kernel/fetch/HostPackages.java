@@ -9,11 +9,11 @@ import java.util.stream.Collectors;
 public final class HostPackages {
     /** The programs that kbuild runs. pagetwin does not fetch these. */
     public static final List<String> KBUILD =
-            List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid");
+            List.of("make", "gcc", "flex", "bison", "bc", "perl", "bash", "awk", "find", "setsid", "flock");
 
     /** Any other package is named after its program. */
-    private static final Map<String, String> EVERYWHERE =
-            Map.of(Bubblewrap.PROGRAM, "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux");
+    private static final Map<String, String> EVERYWHERE = Map.of(
+            "bwrap", "bubblewrap", "awk", "gawk", "find", "findutils", "setsid", "util-linux", "flock", "util-linux");
 
     private static final Map<String, String> DEBIAN = Map.of("cc", "gcc libc6-dev", "gcc", "gcc libc6-dev");
     private static final Map<String, String> FEDORA = Map.of("cc", "gcc", Compiler.PROGRAM, "gcc-aarch64-linux-gnu");
