@@ -544,6 +544,7 @@ static void prepare_system(void)
 	attach_loop("/dev/loop3", open("/disk.img", O_RDWR));
 	/* Swap on a rotating disk has an allocator of its own. */
 	echo("/sys/block/loop3/queue/rotational", "1");
+	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	apply_user_settings(&shared->init);
 	mount("/dev/loop3", "/disk", "ext4");
 	mount("/dev/loop4", "/large-blocks", "ext4");
@@ -553,7 +554,6 @@ static void prepare_system(void)
 	warm_up();
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
-	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
 	write_firmware();

@@ -445,6 +445,17 @@ public final class Runner implements AutoCloseable {
         return crash != null || breaches.isEmpty() ? crash : BreachReport.of(breaches.get(0), trace.mmu(), symbols());
     }
 
+    /** Reads a file in the initial state. Whatever the kernel reports meanwhile is a {@link Crash}. */
+    public Trace read(String path) {
+        reset(PLAIN);
+        Trace trace = vm().read(path);
+        Failure crash = crash(trace, 0, Monitoring.of(List.of(), trace));
+        if (crash != null) {
+            throw new Crash(crash);
+        }
+        return trace;
+    }
+
     /** The instructions of the functions in whose names a pattern is found. It may reset the VM. */
     public BitSet instructionsOf(Pattern functions) {
         return symbols().instructionsOf(functions);

@@ -53,7 +53,7 @@ public final class Protocol {
     static final int EVENT_FRAMES = 6;
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
-    static final int MAX_SETTINGS = 64;
+    public static final int MAX_SETTINGS = 64;
     static final int SETTING_PATH_SIZE = 200;
     static final int SETTING_LINE_SIZE = 800;
     static final int NODES = 2;

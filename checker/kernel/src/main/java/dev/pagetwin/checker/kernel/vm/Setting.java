@@ -5,13 +5,13 @@ import dev.pagetwin.checker.target.Output;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A value that the guest writes to a sysfs, sysctl or debugfs file at boot, before it makes its swap devices. */
+/** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes its swap devices. */
 public record Setting(String path, String value) {
     /** Enough for the kernel's files, and safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";
 
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
-    private static final Pattern PATH = Pattern.compile("(/proc)?/sys(/(?!\\.\\.?(/|$))[^/ ]+)+");
+    private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
     /**
      * The files that the executor writes for a program's setup or calls. The specification and the counterexamples
@@ -55,7 +55,7 @@ public record Setting(String path, String value) {
                             + " characters and a value of at most " + (Protocol.SETTING_LINE_SIZE - 2));
         }
         if (!PATH.matcher(setting.path).matches()) {
-            throw refused(text, "expected a plain path below /sys or /proc/sys");
+            throw refused(text, "expected a plain path below /sys or /proc/sys, or /cgroup/programs");
         }
         if (RESERVED.matcher(setting.path).matches()) {
             throw refused(text, "pagetwin's programs set this file themselves, so the value would not hold");

@@ -72,7 +72,7 @@ public interface Vm extends AutoCloseable {
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();
 
-    /** Reads a file of the guest; its text is empty if there is none. */
+    /** Reads a file of the guest; its text is empty if there is none. A path that ends in "/" lists the files below. */
     Trace read(String path);
 
     /** Why going back costs a boot, or null if it does not. */

@@ -80,8 +80,10 @@ public final class FakeVmServer implements AutoCloseable {
         try (InputStream in = new FileInputStream(guest.resolve("in").toFile());
                 OutputStream out = Files.newOutputStream(guest.resolve("out"));
                 OutputStream err = Files.newOutputStream(guest.resolve("err"))) {
-            FakeVm vm = new FakeVm(FakeKernel.parse(Files.readString(guest.resolve("Image"))));
-            new Plugin(vm, new DataInputStream(new BufferedInputStream(in)), new BufferedOutputStream(out), err).run();
+            DataInputStream requests = new DataInputStream(new BufferedInputStream(in));
+            block(requests); // the marks
+            FakeFiles files = new FakeFiles(Files.readString(guest.resolve("Image")), block(requests));
+            new Plugin(new FakeVm(files.kernel()), files, requests, new BufferedOutputStream(out), err).run();
         } catch (EOFException killed) {
             return;
         } catch (IOException e) {
@@ -89,13 +91,14 @@ public final class FakeVmServer implements AutoCloseable {
         }
     }
 
+    private static ByteBuffer block(DataInputStream in) throws IOException {
+        return Protocol.buffer(in.readNBytes(Integer.reverseBytes(in.readInt())));
+    }
+
     /** The guest's side of the {@link Protocol}. */
-    private record Plugin(FakeVm vm, DataInputStream in, OutputStream out, OutputStream console) {
+    private record Plugin(FakeVm vm, FakeFiles files, DataInputStream in, OutputStream out, OutputStream console) {
         void run() throws IOException {
-            // The marks and the settings.
-            read(read(Integer.BYTES).getInt());
-            read(read(Integer.BYTES).getInt());
-            send(vm.answerSettle());
+            send(files.boot(vm));
             while (true) {
                 answer(read(REQUEST_SIZE));
             }
@@ -111,7 +114,7 @@ public final class FakeVmServer implements AutoCloseable {
                 case RUN -> send(vm.answerRun(readProgram(calls), profile, argument));
                 case SETTLE, SCRIBBLE -> send(vm.answerSettle());
                 case READ ->
-                    send(vm.answerRead(
+                    send(files.read(vm,
                             StandardCharsets.US_ASCII.decode(request).toString().trim()));
                 case SAVE -> vm.save();
                 case RESTORE -> {

@@ -18,8 +18,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The options that the user asks for, in order: within a Kconfig choice the last one wins. */
-record ConfigRequest(String origin, Map<String, String> user, boolean full, boolean debug) {
+/**
+ * The options that the user asks for, in order: within a Kconfig choice the last one wins.
+ *
+ * @param needed those that are switched on besides, for the changed code
+ */
+record ConfigRequest(String origin, Map<String, String> user, boolean full, boolean debug, List<String> needed) {
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
     private static final Pattern UNSET = Pattern.compile("# CONFIG_\\w+ is not set");
     private static final List<String> DEBUG =
@@ -34,7 +38,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
 
     static ConfigRequest read(@Nullable Path file, boolean debug) {
         if (file == null) {
-            return new ConfigRequest("default config", Map.of(), false, debug);
+            return new ConfigRequest("default config", Map.of(), false, debug, List.of());
         }
         try {
             String text = new String(Files.readAllBytes(file), UTF_8);
@@ -48,7 +52,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
                 // Modules are not built.
                 user.replaceAll((option, value) -> value.equals("m") ? "y" : value);
             }
-            return new ConfigRequest(file.toString(), user, full, debug);
+            return new ConfigRequest(file.toString(), user, full, debug, List.of());
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be read, " + Output.reason(e));
         }
@@ -80,7 +84,11 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
     ConfigRequest without(Set<String> options) {
         Map<String, String> rest = new LinkedHashMap<>(user);
         options.forEach(rest::remove);
-        return new ConfigRequest(origin, rest, full, debug);
+        return new ConfigRequest(origin, rest, full, debug, needed);
+    }
+
+    ConfigRequest needing(List<String> options) {
+        return new ConfigRequest(origin, user, full, debug, options);
     }
 
     /** Whether the user's fragment decides this option. */
@@ -100,7 +108,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, bool
     String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.enough());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
-        Stream.concat(extra.stream(), required().stream()).forEach(option -> append(values, option, "y"));
+        Stream.of(needed, extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));
         StringBuilder text = new StringBuilder();
         values.forEach((option, value) ->
                 text.append(value.equals("n") ? "# " + option + " is not set\n" : option + "=" + value + "\n"));

@@ -12,6 +12,7 @@ import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -74,6 +75,10 @@ public final class KernelBuilder {
         SeriesBuilds builds = last;
         if (builds == null || !builds.series().equals(series)) {
             builds = new SeriesBuilds(tree, series, config, cache, tools, progress);
+            List<String> needed = builds.neededOptions();
+            if (!needed.isEmpty()) {
+                builds = new SeriesBuilds(tree, series, config.needing(needed), cache, tools, progress);
+            }
         }
         last = builds;
         return builds;

@@ -112,6 +112,29 @@ final class SeriesBuilds {
         }
     }
 
+    /** The options that the changed code needs on top of this config. */
+    List<String> neededOptions() throws IOException {
+        Job patched = job(series.patched());
+        NeededOptions needed = new NeededOptions(jobs.tree(), series, patched.config(), patched.added());
+        Path answer = workspace.directory().resolve("needed").resolve(Digest.of(lineage, needed.key()));
+        Directories.Work choose = locked -> {
+            if (!workspace.hasBuilt(base.key())) {
+                configure(base);
+            }
+            Configurator configurator = new Configurator(configure(patched).make(), patched.config());
+            StateFiles.write(answer, String.join("\n", configurator.choose(patched.sources().files(), needed)));
+        };
+        try {
+            while (needed.possible() && !Files.exists(answer) && !cache.tryLocked(workspace.directory(), choose)) {
+                progress.phase("waiting for another build");
+                BuildProgress.pause();
+            }
+        } catch (BadInput reportedByTheBuild) {
+            progress.checkStop();
+        }
+        return StateFiles.read(answer).lines().toList();
+    }
+
     void compileChanged() throws IOException {
         Job patched = job(series.patched());
         Set<String> changed = jobs.changed(series.patched());

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A changed line with code, or the line before a deletion.
+ * A changed line with code. Until the base is measured, the line before a deletion stands in for it.
  *
  * @param function empty outside functions
- * @param reason why it is not built or not counted; otherwise empty
+ * @param reason why it is not built or not counted; otherwise {@link Reason#NONE}
+ * @param deleted whether it is a line of the base, and numbered as there
  */
-public record ChangedLine(String path, int number, String function, Status status, String reason) {
+public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
     /** Worst first. */
     public enum Status {
         NEVER_RAN("never ran"),
@@ -18,7 +18,7 @@ public record ChangedLine(String path, int number, String function, Status statu
         NOT_BUILT("not built"),
         /** Its condition ran, but it has no instruction of its own to show that it did. It is not counted. */
         FOLDED("folded"),
-        /** No program or option could run it, as with another architecture. It is not counted. */
+        /** This guest cannot run it, whatever the program. It is not counted. */
         EXEMPT("exempt"),
         RAN("ran");
 
@@ -37,8 +37,18 @@ public record ChangedLine(String path, int number, String function, Status statu
         return status == Status.RAN;
     }
 
-    ChangedLine neverRan() {
-        return new ChangedLine(path, number, function, Status.NEVER_RAN, "");
+    /** The same line, which did not run. */
+    ChangedLine because(Reason why) {
+        return new ChangedLine(path, number, function, why.status(), why, deleted);
+    }
+
+    ChangedLine asDeleted() {
+        return new ChangedLine(path, number, function, status, reason, true);
+    }
+
+    /** The path, marked if the line is one of the base. */
+    String file() {
+        return (deleted ? "deleted " : "") + path;
     }
 
     public boolean counts() {
@@ -57,7 +67,6 @@ public record ChangedLine(String path, int number, String function, Status statu
                     return first + (count > 1 ? "-" + (first + count - 1) : "");
                 })
                 .toList();
-        return lines.get(0).path + ":" + ranges.stream().limit(3).collect(Collectors.joining(","))
-                + (ranges.size() > 3 ? ",..." : "");
+        return lines.get(0).file() + ":" + String.join(",", ranges);
     }
 }

@@ -2,21 +2,19 @@ package dev.pagetwin.checker.linux.coverage;
 
 import dev.pagetwin.checker.csource.SourceFile;
 import dev.pagetwin.checker.csource.Unit;
+import dev.pagetwin.checker.linux.build.Guards;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The arms of a file's {@code #if}s, and whether the line table or the config shows that they were compiled. */
-record Conditionals(List<Arm> arms) {
-    private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("CONFIG_(X86|PPC|S390|RISCV|SPARC|MIPS"
-            + "|LOONGARCH|PARISC|ALPHA|ARM|ARC|M68K|SUPERH|XTENSA|UML)(_?(32|64))?");
-
+record Conditionals(SourceFile file, List<Arm> arms) {
     /** Ordered so that "and" is the minimum and "or" the maximum. */
     enum Truth {
         NO,
@@ -39,9 +37,9 @@ record Conditionals(List<Arm> arms) {
     /**
      * From the line of one directive to that of the next.
      *
-     * @param absence what its code counts as if it is not built
+     * @param fallback whether an earlier arm is built in its place
      */
-    record Arm(int first, int last, Truth built, Probe absence) {
+    record Arm(int first, int last, Truth built, boolean fallback) {
         boolean contains(int line) {
             return first < line && line < last;
         }
@@ -62,7 +60,7 @@ record Conditionals(List<Arm> arms) {
                 }
             }
         }
-        return new Conditionals(arms);
+        return new Conditionals(file, arms);
     }
 
     private static List<Arm> arms(List<Unit> chain, BitSet code, Set<String> options) {
@@ -74,26 +72,13 @@ record Conditionals(List<Arm> arms) {
             Truth built = code.get(first, last).isEmpty()
                     ? taken.not().and(evaluate(chain.get(i).words(), options))
                     : Truth.YES;
-            arms.add(new Arm(first, last, built, absence(chain.get(i).words(), options)));
+            arms.add(new Arm(first, last, built, taken == Truth.YES));
             // A header is compiled both as C and as assembly.
             taken = chain.get(i).words().stream().anyMatch(word -> word.startsWith("__ASSEMBL"))
                     ? Truth.UNKNOWN
                     : taken.or(built);
         }
         return arms;
-    }
-
-    /** Code that waits for an option is untested. A fallback for a kernel without the option is not. */
-    private static Probe absence(List<String> directive, Set<String> options) {
-        if (directive.get(1).matches("else|ifndef") || directive.get(2).equals("!")) {
-            return Probe.ELSE;
-        }
-        if (directive.stream().anyMatch(OTHER_ARCHITECTURE.asMatchPredicate())) {
-            return Probe.ARCHITECTURE;
-        }
-        return Probe.IFDEF.without(directive.stream()
-                .filter(word -> word.startsWith("CONFIG_") && !options.contains(word))
-                .toList());
     }
 
     private static Truth evaluate(List<String> words, Set<String> options) {
@@ -126,16 +111,20 @@ record Conditionals(List<Arm> arms) {
 
     /** Whether the place just before this line was left out. */
     boolean excludes(int line) {
-        return !absence(line).equals(Probe.NO_CODE);
+        return excluding(line).isPresent();
     }
 
     /** Why the place just before this line was left out: the outermost arm decides. */
     Probe absence(int line) {
+        return excluding(line)
+                .map(arm -> Probe.absent(arm.fallback ? Reason.Kind.ELSE : Reason.Kind.IFDEF, Guards.ofLine(file, line)))
+                .orElse(Probe.NO_CODE);
+    }
+
+    private Optional<Arm> excluding(int line) {
         return arms.stream()
                 .filter(arm -> arm.built == Truth.NO && arm.first < line && line <= arm.last)
-                .min(Comparator.comparingInt(Arm::first))
-                .map(Arm::absence)
-                .orElse(Probe.NO_CODE);
+                .min(Comparator.comparingInt(Arm::first));
     }
 
     /** Whether a line is sure to be compiled if the witness is. */

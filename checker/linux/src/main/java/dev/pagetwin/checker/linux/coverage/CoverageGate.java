@@ -8,7 +8,8 @@ import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Decides whether enough of a series ran for a pass.
@@ -17,8 +18,6 @@ import java.util.regex.Pattern;
  */
 public record CoverageGate(int failUnder) {
     private static final String TEST = "patch coverage";
-    private static final Pattern OPTION = Pattern.compile("CONFIG_\\w+");
-    private static final int SHOWN = 5;
 
     /** PASS, or INCONCLUSIVE with what did not run and how to run it. */
     public TestResult judge(CoverageReport report) {
@@ -28,11 +27,15 @@ public record CoverageGate(int failUnder) {
                 : TestResult.of(TEST, Verdict.INCONCLUSIVE, shortfall).withDetail(explain(report));
     }
 
-    /** Whether more search could turn the result into a pass. No program sets a new knob. */
+    /** Whether more search could turn the result into a pass. What a new knob guards is left to another search. */
     public boolean wantsMoreSearch(CoverageReport report) {
-        return !shortfall(report).isEmpty()
-                && !report.gaps().isEmpty()
-                && guards(report).isEmpty();
+        Set<ChangedLine> guarded = report.gaps().stream()
+                .filter(gap -> !gap.knobs().isEmpty())
+                .flatMap(gap -> gap.lines().stream())
+                .collect(Collectors.toSet());
+        CoverageReport rest = report.with(
+                report.hunks().stream().map(hunk -> hunk.without(guarded)).toList(), List.of());
+        return !shortfall(rest).isEmpty() && !rest.gaps().isEmpty();
     }
 
     private String shortfall(CoverageReport report) {
@@ -43,6 +46,9 @@ public record CoverageGate(int failUnder) {
             return "cannot tell whether the changed lines ran: the compiler removed or merged them";
         }
         if (report.nothingBuilt()) {
+            if (report.lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.NO_BASE)) {
+                return "no working base to run the deleted lines on";
+            }
             return report.count(Status.NOT_BUILT) > 0
                     ? "none of the changed code is built"
                     : "none of the changed code can run in this kernel";
@@ -61,9 +67,12 @@ public record CoverageGate(int failUnder) {
         List<String> functions = report.gaps().stream()
                 .filter(Gap::wholeFunction)
                 .map(gap -> gap.function() + "()")
+                .distinct()
                 .toList();
         if (!functions.isEmpty()) {
-            return "the changed function" + (functions.size() == 1 ? " " : "s ") + Phrases.first(1, functions)
+            return (functions.size() == 1
+                            ? "the changed function " + functions.get(0)
+                            : functions.size() + " changed functions")
                     + " never ran";
         }
         if (report.counted() == 0) {
@@ -83,7 +92,7 @@ public record CoverageGate(int failUnder) {
 
     private static String explain(CoverageReport report) {
         List<String> lines = new ArrayList<>();
-        for (Gap gap : report.gaps().subList(0, Math.min(SHOWN, report.gaps().size()))) {
+        for (Gap gap : report.gaps()) {
             add(lines, "never ran: ", gap.place());
             Condition condition = gap.condition();
             if (condition != null) {
@@ -93,27 +102,22 @@ public record CoverageGate(int failUnder) {
                 add(
                         lines,
                         "  depends on: ",
-                        Phrases.first(
-                                SHOWN, gap.knobs().stream().map(Knob::name).toList()));
+                        String.join(
+                                ", ", gap.knobs().stream().map(Knob::name).toList()));
             }
         }
-        if (report.gaps().size() > SHOWN) {
-            lines.add("and " + Phrases.count(report.gaps().size() - SHOWN, "more place") + "; --verbose lists them");
-        }
-        guards(report).forEach(knob -> lines.add(Output.oneLine("To test what it guards: " + knob.option())));
-        if (report.lines().stream()
-                .anyMatch(line ->
-                        line.status() == Status.NOT_BUILT && !line.reason().equals(Probe.OPTIMISED.missing()))) {
-            List<String> options = report.lines().stream()
-                    .flatMap(line -> OPTION.matcher(line.reason()).results())
-                    .map(option -> option.group() + "=y")
-                    .distinct()
-                    .toList();
-            add(
-                    lines,
-                    "",
-                    "To build code that the config leaves out: --config FILE"
-                            + (options.isEmpty() ? "" : " with " + Phrases.first(SHOWN, options)));
+        guards(report).stream()
+                .flatMap(knob -> knob.option().stream())
+                .forEach(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
+        String options = report.lines().stream()
+                .map(ChangedLine::reason)
+                .filter(reason -> reason.kind() == Reason.Kind.OPTION)
+                .flatMap(reason -> reason.names().stream())
+                .distinct()
+                .map(option -> option + "=y")
+                .collect(Collectors.joining(", "));
+        if (!options.isEmpty()) {
+            add(lines, "", "To build code that the config leaves out: --config FILE with " + options);
         }
         lines.add("To accept untested code: --fail-under 0");
         return String.join("\n", lines);

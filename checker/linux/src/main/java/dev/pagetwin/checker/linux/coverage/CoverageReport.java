@@ -5,14 +5,17 @@ import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.text.Phrases;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The measured coverage of a series, and its text formats.
@@ -26,7 +29,19 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** Up to this many functions are named with their lines. */
     private static final int FEW_FUNCTIONS = 3;
 
-    private static final int MAX_FUNCTIONS = 8;
+    /** With other hunks, and further gaps. A gap keeps only the lines that the hunks have. */
+    CoverageReport with(List<HunkCoverage> others, List<Gap> more) {
+        Set<ChangedLine> kept = new HashSet<>(new CoverageReport(others, more, knobs).lines());
+        List<Gap> all = Stream.concat(gaps.stream(), more.stream())
+                .map(gap -> new Gap(
+                        gap.lines().stream().filter(kept::contains).toList(),
+                        gap.wholeFunction(),
+                        gap.condition(),
+                        gap.knobs()))
+                .filter(gap -> !gap.lines().isEmpty())
+                .toList();
+        return new CoverageReport(others, all, knobs);
+    }
 
     public List<ChangedLine> lines() {
         return hunks.stream().flatMap(hunk -> hunk.lines().stream()).toList();
@@ -43,9 +58,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
 
     /** Whether the compiler saw a changed line, and left no instruction for it. The kernel may still have changed. */
     public boolean optimisedAway() {
-        return lines().stream()
-                .anyMatch(line ->
-                        line.status() == Status.NOT_BUILT && line.reason().equals(Probe.OPTIMISED.missing()));
+        return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
     }
 
     /** Whether there is changed code, but none that a program could run. */
@@ -71,27 +84,28 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 + (functions.isEmpty()
                         ? ""
                         : String.format(
-                                Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function")));
+                                Locale.ROOT, ", in %,d of %s", ran, Phrases.count(functions.size(), "function")))
+                + (count(Status.EXEMPT) == 0 ? "" : "; " + count(Status.EXEMPT) + " more cannot run in this guest");
     }
 
     /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
     public List<String> places(Status status) {
-        return group(line -> line.status() == status, ChangedLine::reason).stream()
+        return group(line -> line.status() == status, line -> line.reason().text()).stream()
                 .map(lines ->
-                        (status == Status.FOLDED ? status.text() : lines.get(0).reason()) + ": "
-                                + group(lines, ChangedLine::path).stream()
+                        (status == Status.FOLDED ? status.text() : lines.get(0).reason().text()) + ": "
+                                + group(lines, ChangedLine::file).stream()
                                         .map(ChangedLine::location)
                                         .collect(Collectors.joining(", ")))
                 .toList();
     }
 
-    /** Where changed code ran, in a few lines however large the series is. Empty if none did. */
+    /** Where changed code ran. Empty if none did. */
     public String functionsThatRan() {
         Collection<List<ChangedLine>> ran = group(ChangedLine::ran, line -> line.path() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
         if (ran.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
-            return Phrases.first(
-                    FEW_FUNCTIONS,
+            return String.join(
+                    ", ",
                     ran.stream()
                             .map(lines -> ChangedLine.location(lines)
                                     + (lines.get(0).function().isEmpty()
@@ -99,31 +113,28 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                                             : " in " + lines.get(0).function() + "()"))
                             .toList());
         }
-        return Phrases.first(
-                MAX_FUNCTIONS,
+        return String.join(
+                ", ",
                 functions.stream().map(lines -> lines.get(0).function() + "()").toList());
     }
 
     /** The lines that count. Those that were not built have a count of 0, so that no consumer overlooks them. */
     public String lcov() {
-        StringBuilder text = new StringBuilder();
-        for (List<ChangedLine> file : group(ChangedLine::counts, ChangedLine::path)) {
-            List<Integer> ran = file.stream()
-                    .filter(ChangedLine::ran)
-                    .map(ChangedLine::number)
-                    .toList();
-            text.append(lcov(
-                    file.get(0).path(),
-                    file.stream().mapToInt(ChangedLine::number).distinct(),
-                    ran::contains));
+        Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
+        for (HunkCoverage hunk : hunks) {
+            // A deleted line has no number in the patched file.
+            hunk.lines().stream()
+                    .filter(ChangedLine::counts)
+                    .forEach(line -> files.computeIfAbsent(line.path(), any -> new TreeMap<>())
+                            .merge(line.deleted() ? hunk.line() : line.number(), line.ran(), Boolean::logicalAnd));
         }
+        StringBuilder text = new StringBuilder();
+        files.forEach((path, lines) -> {
+            text.append("SF:" + path + "\n");
+            lines.forEach((line, ran) -> text.append("DA:" + line + (ran ? ",1\n" : ",0\n")));
+            text.append("end_of_record\n");
+        });
         return text.toString();
-    }
-
-    /** The lcov record of one file. */
-    private static String lcov(String path, IntStream lines, IntPredicate ran) {
-        return lines.mapToObj(line -> "DA:" + line + (ran.test(line) ? ",1\n" : ",0\n"))
-                .collect(Collectors.joining("", "SF:" + path + "\n", "end_of_record\n"));
     }
 
     public JsonObject json() {
@@ -148,6 +159,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     private static JsonObject json(Gap gap) {
         JsonObject json = place(gap.lines().get(0).path(), gap.lines().get(0).number());
         json.addProperty("function", gap.function());
+        json.addProperty("deleted", gap.lines().get(0).deleted());
         json.addProperty("wholeFunction", gap.wholeFunction());
         json.addProperty("lines", gap.lines().size());
         Condition condition = gap.condition();
@@ -176,7 +188,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         JsonObject lines = new JsonObject();
         hunk.lines()
                 .forEach(line -> lines.addProperty(
-                        Integer.toString(line.number()), line.status().text()));
+                        (line.deleted() ? "-" : "") + line.number(), line.status().text()));
         json.add("lines", lines);
         return json;
     }

@@ -3,19 +3,31 @@ package dev.pagetwin.checker.linux.coverage;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.text.Phrases;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
  * The coverage of one hunk.
  *
- * @param lines empty if it changes no executable code
- * @param deletion whether it adds no code, so that one line stands for the code around it
+ * @param lines the added ones, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
+ * @param deletion whether it adds no code
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
     HunkCoverage map(UnaryOperator<ChangedLine> change) {
         return new HunkCoverage(file, hunk, lines.stream().map(change).toList(), deletion);
+    }
+
+    HunkCoverage without(Set<ChangedLine> some) {
+        return new HunkCoverage(file, hunk, lines.stream().filter(line -> !some.contains(line)).toList(), deletion);
+    }
+
+    HunkCoverage withDeleted(List<ChangedLine> deleted) {
+        List<ChangedLine> all = new ArrayList<>(deletion ? List.of() : lines);
+        all.addAll(deleted);
+        return deleted.isEmpty() ? this : new HunkCoverage(file, hunk, all, deletion);
     }
 
     public int count(Status status) {
@@ -37,18 +49,19 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         if (lines.isEmpty()) {
             return "no executable code";
         }
+        boolean around = deletion && !lines.get(0).deleted();
         if (count(Status.RAN) > 0) {
             long counted = lines.stream().filter(ChangedLine::counts).count();
-            return deletion
+            return around
                     ? "surrounding code ran"
                     : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
         }
         ChangedLine worst =
                 lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
         return switch (worst.status()) {
-            case NOT_BUILT, EXEMPT -> worst.status().text() + " (" + worst.reason() + ")";
+            case NOT_BUILT, EXEMPT -> worst.status().text() + " (" + worst.reason().text() + ")";
             case FOLDED -> "folded: cannot tell whether it ran";
-            case NEVER_RAN, RAN -> deletion ? "surrounding code never ran" : "never ran";
+            case NEVER_RAN, RAN -> around ? "surrounding code never ran" : "never ran";
         };
     }
 }

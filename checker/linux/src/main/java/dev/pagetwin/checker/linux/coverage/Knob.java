@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -8,8 +9,9 @@ import java.util.Set;
  *
  * @param name as its kind spells it, such as {@code zswap.enabled}
  * @param state the variables, static keys and accessors through which code tests it
- * @param readers the functions that only show its value
+ * @param values those that its source suggests: the words that it parses, and its upper limit
  * @param writers the functions that run when it is set
+ * @param file its path in the guest; empty if none is known
  */
 public record Knob(
         Kind kind,
@@ -18,36 +20,53 @@ public record Knob(
         int line,
         boolean writable,
         Set<String> state,
-        Set<String> readers,
-        Set<String> writers) {
-    /** Each has the option that sets it, up to its name. */
+        List<String> values,
+        Set<String> writers,
+        String file) {
+    /** How it is declared. */
     public enum Kind {
-        SYSFS("sysfs", "--set /sys/.../"),
-        SYSCTL("sysctl", "--set /proc/sys/.../"),
-        DEBUGFS("debugfs", "--set /sys/kernel/debug/.../"),
-        MODULE_PARAMETER("module parameter", "--append "),
-        BOOT_PARAMETER("boot parameter", "--append ");
+        SYSFS("sysfs file"),
+        SYSCTL("sysctl"),
+        DEBUGFS("debugfs file"),
+        CGROUP("cgroup file"),
+        PROC("proc file"),
+        MODULE_PARAMETER("module parameter"),
+        BOOT_PARAMETER("boot parameter");
 
         private final String text;
-        private final String option;
 
-        Kind(String text, String option) {
+        Kind(String text) {
             this.text = text;
-            this.option = option;
         }
 
         public String text() {
             return text;
         }
+
+        /** Whether the kernel's command line sets it. */
+        public boolean isParameter() {
+            return this == MODULE_PARAMETER || this == BOOT_PARAMETER;
+        }
     }
 
-    /** Such as {@code --append zswap.enabled=VALUE}. */
-    public String option() {
-        return kind.option + name + "=VALUE";
+    Knob at(String found) {
+        return new Knob(kind, name, path, line, writable, state, values, writers, found);
+    }
+
+    /** Such as {@code --append zswap.enabled=VALUE}. Empty if no option is known to set it. */
+    public Optional<String> option() {
+        if (kind.isParameter()) {
+            return Optional.of("--append " + name + "=VALUE");
+        }
+        return file.isEmpty() ? Optional.empty() : Optional.of("--set " + file + "=VALUE");
     }
 
     /** Whether one of these paths or kernel parameters, each with or without its value, is this knob. */
     public boolean isAmong(List<String> settings) {
+        return isAmong(name, settings);
+    }
+
+    static boolean isAmong(String name, List<String> settings) {
         return settings.stream()
                 .map(setting -> "." + dotted(setting.split("=", 2)[0].replace("/parameters/", "/")))
                 .anyMatch(setting -> setting.endsWith("." + dotted(name)));

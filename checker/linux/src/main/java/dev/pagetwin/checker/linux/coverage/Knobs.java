@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the knobs that a series adds, by the macros and calls that declare them. */
@@ -22,6 +24,10 @@ final class Knobs {
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
     private static final Pattern PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
+    private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
+    private static final Map<String, String> LIMITS =
+            Map.of("SYSCTL_TWO", "2", "SYSCTL_THREE", "3", "SYSCTL_FOUR", "4", "SYSCTL_ONE_HUNDRED", "100");
+    private static final Pattern COMPARES = Pattern.compile("sysfs_streq|strn?(case)?cmp");
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
     private static final Pattern WRITER = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
     private static final Pattern READER = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
@@ -33,7 +39,14 @@ final class Knobs {
     private static final int ACCESSOR_STATEMENTS = 4;
 
     /** {@code words} are the macro and its arguments. */
-    private record Declaration(Kind kind, String name, int line, List<String> words) {}
+    record Declaration(Kind kind, String name, int line, List<String> words) {
+        /** Whether it names a handler or a table of them, as an argument or by convention. */
+        boolean names(String handler) {
+            return words.contains(handler)
+                    || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
+                    || kind == Kind.SYSFS && List.of(name + "_show", name + "_store").contains(handler);
+        }
+    }
 
     private final PatchedTree tree;
     private final List<SourceFile> files = new ArrayList<>();
@@ -54,17 +67,19 @@ final class Knobs {
         changes.forEach(change -> knobs.read(change.path()));
         knobs.newNames.removeAll(knobs.oldWords);
         List<Knob> added = new ArrayList<>();
+        // A knob that moves to another file is not new.
+        List<String> replaced = changes.stream()
+                .flatMap(change -> declarations(tree.before(change.path())).stream()
+                        .filter(old -> change.hunks().stream()
+                                .anyMatch(hunk -> hunk.oldFirst() <= old.line && old.line <= hunk.oldLast())))
+                .map(Declaration::name)
+                .toList();
         for (Series.FileChange change : changes) {
             SourceFile file = tree.file(change.path());
-            List<String> replaced = declarations(tree.before(change.path())).stream()
-                    .filter(old -> change.hunks().stream()
-                            .anyMatch(hunk -> hunk.oldFirst() <= old.line && old.line <= hunk.oldLast()))
-                    .map(Declaration::name)
-                    .toList();
             declarations(file).stream()
                     .filter(one -> change.hunks().stream()
                             .anyMatch(hunk -> hunk.newFirst() <= one.line && one.line <= hunk.newLast()))
-                    .filter(one -> !replaced.contains(one.name) && built.test(file, one.line))
+                    .filter(one -> one.kind != Kind.PROC && !replaced.contains(one.name) && built.test(file, one.line))
                     .forEach(one -> added.add(knobs.knob(file, one)));
         }
         return added;
@@ -87,6 +102,14 @@ final class Knobs {
         }
     }
 
+    /** The files that a source file declares, where their name is plain to see. */
+    static List<Declaration> interfaces(SourceFile file) {
+        return declarations(file).stream()
+                .filter(one -> one.kind == Kind.SYSFS || one.words.contains('"' + one.name + '"'))
+                .filter(one -> one.kind != Kind.BOOT_PARAMETER)
+                .toList();
+    }
+
     private static List<Declaration> declarations(SourceFile file) {
         List<Declaration> found = new ArrayList<>();
         List<Token> tokens = file.tokens();
@@ -94,7 +117,7 @@ final class Knobs {
             Token token = tokens.get(i);
             Optional<Kind> kind = token.directive()
                     ? Optional.empty()
-                    : kind(token.text(), tokens.get(i + 1).text());
+                    : kind(file, token, tokens.get(i + 1).text());
             String name = tokens.get(i + 2).text();
             if (kind.isPresent()
                     && (kind.get() != Kind.SYSFS
@@ -105,12 +128,22 @@ final class Knobs {
         return found;
     }
 
-    private static Optional<Kind> kind(String word, String next) {
+    private static Optional<Kind> kind(SourceFile file, Token token, String next) {
+        String word = token.text();
+        if (word.equals("name") && next.equals("=")) {
+            return file.on(token.line(), token.line())
+                    .filter(i -> file.units().get(i).words().contains("cftype"))
+                    .mapToObj(any -> Kind.CGROUP)
+                    .findFirst();
+        }
         if (!next.equals("(")) {
             return word.equals("procname") && next.equals("=") ? Optional.of(Kind.SYSCTL) : Optional.empty();
         }
         if (SYSFS.matcher(word).matches()) {
             return Optional.of(Kind.SYSFS);
+        }
+        if (PROC.matcher(word).matches()) {
+            return Optional.of(Kind.PROC);
         }
         if (DEBUGFS.matcher(word).matches()) {
             return Optional.of(Kind.DEBUGFS);
@@ -125,10 +158,17 @@ final class Knobs {
 
     /** Up to the end of the statement, or of the entry in a table. */
     private static List<String> words(List<Token> tokens, int start) {
-        return tokens.subList(start, tokens.size()).stream()
-                .map(Token::text)
-                .takeWhile(word -> !word.equals(";") && !word.equals("}"))
-                .toList();
+        List<String> words = new ArrayList<>();
+        int depth = 0;
+        for (int i = start; i < tokens.size() && !tokens.get(i).text().matches("[;}]"); i++) {
+            String word = tokens.get(i).text();
+            words.add(word);
+            depth += word.equals("(") ? 1 : 0;
+            if (word.equals(")") && --depth == 0 && words.get(1).equals("(")) {
+                break;
+            }
+        }
+        return words;
     }
 
     private Knob knob(SourceFile file, Declaration declaration) {
@@ -136,17 +176,17 @@ final class Knobs {
         List<SourceFunction> handlers = file.functions().stream()
                 .filter(function -> named.contains(function.name()))
                 .toList();
-        // The mode of a parameter is that of its file; the command line can always set it.
-        boolean writable = declaration.kind == Kind.MODULE_PARAMETER
-                || declaration.kind == Kind.BOOT_PARAMETER
-                || declaration.words.stream().noneMatch(READ_ONLY.asMatchPredicate());
-        Set<String> readers = new HashSet<>();
-        Set<String> writers = new HashSet<>();
-        for (SourceFunction handler : handlers) {
-            boolean reads = READER.matcher(handler.name()).matches()
-                    && !WRITER.matcher(handler.name()).matches();
-            (reads || !writable ? readers : writers).add(handler.name());
-        }
+        boolean writable =
+                switch (declaration.kind) {
+                    // The mode of a parameter is that of its file; the command line can always set it.
+                    case MODULE_PARAMETER, BOOT_PARAMETER -> true;
+                    case CGROUP -> declaration.words.stream().anyMatch(word -> word.matches("write(_[us]64)?"));
+                    default -> declaration.words.stream().noneMatch(READ_ONLY.asMatchPredicate());
+                };
+        List<SourceFunction> writers = handlers.stream()
+                .filter(one -> writable
+                        && (!READER.matcher(one.name()).matches() || WRITER.matcher(one.name()).matches()))
+                .toList();
         String prefix = declaration.kind == Kind.MODULE_PARAMETER ? module(file) : "";
         return new Knob(
                 declaration.kind,
@@ -154,15 +194,22 @@ final class Knobs {
                 file.path(),
                 declaration.line,
                 writable,
-                writable
-                        ? state(
-                                declaration,
-                                handlers.stream()
-                                        .filter(one -> writers.contains(one.name()))
-                                        .toList())
-                        : Set.of(),
-                readers,
-                writers);
+                writable ? state(declaration, writers) : Set.of(),
+                values(declaration, writers),
+                writers.stream().map(SourceFunction::name).collect(Collectors.toSet()),
+                "");
+    }
+
+    private static List<String> values(Declaration declaration, List<SourceFunction> writers) {
+        Stream<String> parsed = writers.stream()
+                .flatMap(writer -> writer.body().stream())
+                .filter(unit -> unit.words().stream().anyMatch(COMPARES.asMatchPredicate()))
+                .flatMap(unit -> unit.words().stream())
+                .filter(word -> word.matches("\"[\\w+-]+\""))
+                .map(word -> word.replace("\"", ""));
+        return Stream.concat(parsed, declaration.words.stream().flatMap(word -> Stream.ofNullable(LIMITS.get(word))))
+                .distinct()
+                .toList();
     }
 
     /** What a declaration names: by its arguments, by convention, or through a table of operations. */

@@ -94,6 +94,13 @@ public final class LineTable {
         return new TreeSet<String>(files.keySet());
     }
 
+    /** Those with an instruction from {@code first} up to {@code end}, exclusive. */
+    Set<String> paths(int first, int end) {
+        Set<String> paths = paths();
+        paths.removeIf(path -> Arrays.stream(rows(path)).noneMatch(row -> first <= (int) row && (int) row < end));
+        return paths;
+    }
+
     /** The numbers of the lines that have code. */
     public BitSet lines(String path) {
         BitSet lines = new BitSet();

@@ -7,6 +7,8 @@ import dev.pagetwin.checker.csource.Unit;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.linux.build.Formula;
+import dev.pagetwin.checker.linux.build.Guards;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.nio.file.Path;
@@ -43,7 +45,6 @@ public final class PatchCoverage {
     private final Probes probes;
     private final List<Knob> knobs;
     private final List<String> settings;
-    private final Map<String, Map<String, String>> exemptions = new HashMap<>();
     private boolean changesCode;
 
     private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
@@ -51,7 +52,7 @@ public final class PatchCoverage {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
-        this.settings = settings;
+        this.settings = new ArrayList<>(settings);
         this.knobs = Knobs.addedBy(
                 series,
                 tree,
@@ -65,7 +66,7 @@ public final class PatchCoverage {
      */
     public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools, List<String> settings) {
         PatchCoverage coverage = new PatchCoverage(
-                new PatchedTree(tree, series, patched), LineTable.of(patched, tools), series, settings);
+                new PatchedTree(tree, series, patched, tools), LineTable.of(patched, tools), series, settings);
         for (Series.FileChange change : series.changes()) {
             boolean built = patched.inputs().contains(change.path());
             if (!built && NOT_KERNEL.matcher(change.path()).matches()) {
@@ -85,7 +86,38 @@ public final class PatchCoverage {
     }
 
     public List<Knob> knobs() {
-        return knobs;
+        return List.copyOf(knobs);
+    }
+
+    /** Notes where the guest has a knob. */
+    public void found(Knob knob, String file) {
+        knobs.replaceAll(one -> one.equals(knob) ? one.at(file) : one);
+    }
+
+    /** From now on, the measurements include a search with these files or kernel parameters set. */
+    public void searchedWith(List<String> more) {
+        settings.addAll(more);
+    }
+
+    /** Whether this kernel has the function of another kernel's line. */
+    boolean hasFunctionOf(ChangedLine line) {
+        return line.function().isEmpty()
+                ? line.path().endsWith(".S")
+                : tree.file(line.path()).functions().stream().anyMatch(one -> one.name().equals(line.function()));
+    }
+
+    BitSet instructions(List<ChangedLine> lines) {
+        BitSet instructions = new BitSet();
+        lines.forEach(line -> probe(line).instructions().forEach(instructions::set));
+        return instructions;
+    }
+
+    private Probe probe(ChangedLine line) {
+        return Probe.any(plans.stream()
+                .filter(plan -> plan.file.path().equals(line.path()))
+                .flatMap(plan -> plan.sites.stream())
+                .filter(site -> site.line == line.number())
+                .map(Site::probe));
     }
 
     /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */
@@ -152,14 +184,31 @@ public final class PatchCoverage {
 
     public CoverageReport measure(BitSet ran) {
         LastConditions conditions = new LastConditions(tree, table, ran);
+        Reachability reachability = new Reachability(tree, table, probes, ran, this::opened);
         List<HunkCoverage> hunks = lines(ran).hunks().stream()
-                .map(hunk -> hunk.map(line -> behindKnob(line, conditions) ? line.neverRan() : line))
+                .map(hunk -> hunk.map(line -> behindKnob(line, conditions) ? line.because(Reason.NONE) : line))
+                .map(hunk -> hunk.map(line -> unreachable(line, reachability).map(line::because).orElse(line)))
                 .toList();
         List<ChangedLine> missed = hunks.stream()
                 .flatMap(hunk -> hunk.lines().stream())
                 .filter(line -> line.status() == Status.NEVER_RAN)
                 .toList();
         return new CoverageReport(hunks, gaps(missed, conditions), knobs);
+    }
+
+    /** A new knob is there to be set, so what it runs has to be tested. */
+    private boolean opened(Knobs.Declaration file) {
+        return Knob.isAmong(file.name(), settings)
+                || knobs.stream().anyMatch(knob -> knob.writable() && Knob.isAmong(file.name(), List.of(knob.name())));
+    }
+
+    private Optional<Reason> unreachable(ChangedLine line, Reachability reachability) {
+        if (line.status() != Status.NEVER_RAN && line.reason().kind() != Reason.Kind.OPTIMISED) {
+            return Optional.empty();
+        }
+        return function(line.path(), line.number())
+                .map(reachability::of)
+                .orElseGet(() -> reachability.of(probe(line).instructions()));
     }
 
     /** A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run. */
@@ -170,7 +219,8 @@ public final class PatchCoverage {
                         && !guards(line, lastCondition(line, conditions)).isEmpty();
     }
 
-    private List<Knob> unsetKnobs() {
+    /** The new knobs that no search has set. */
+    public List<Knob> unsetKnobs() {
         return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
     }
 
@@ -202,50 +252,16 @@ public final class PatchCoverage {
     private ChangedLine measure(String path, Site site, BitSet ran) {
         String function = function(path, site.line).map(SourceFunction::name).orElse("");
         Probe probe = site.probe;
-        if (probe.ran(ran)) {
-            return new ChangedLine(path, site.line, function, site.folded ? Status.FOLDED : Status.RAN, "");
+        ChangedLine line =
+                new ChangedLine(path, site.line, function, site.folded ? Status.FOLDED : Status.RAN, Reason.NONE, false);
+        if (probe.built()) {
+            return probe.ran(ran) ? line : line.because(Reason.NONE);
         }
-        String exemption = probe.equals(Probe.ELSE) || probe.equals(Probe.ARCHITECTURE)
-                ? probe.missing()
-                : !probe.built() && OTHER_ARCHITECTURE.matcher(path).matches()
-                        ? Probe.ARCHITECTURE.missing()
-                        : function.isEmpty() ? "" : exemptions(path).getOrDefault(function, "");
-        if (!exemption.isEmpty()) {
-            return new ChangedLine(path, site.line, function, Status.EXEMPT, exemption);
+        if (OTHER_ARCHITECTURE.matcher(path).matches()) {
+            return line.because(Reason.of(Reason.Kind.ARCHITECTURE, List.of()));
         }
-        return new ChangedLine(
-                path, site.line, function, probe.built() ? Status.NEVER_RAN : Status.NOT_BUILT, probe.missing());
-    }
-
-    /** The functions of a file that no program and no option runs, with their helpers, and the reason for each. */
-    private Map<String, String> exemptions(String path) {
-        return exemptions.computeIfAbsent(path, any -> {
-            SourceFile file = tree.file(path);
-            Map<String, String> reasons = new HashMap<>();
-            knobs.stream()
-                    .filter(knob -> knob.path().equals(path))
-                    .forEach(knob -> knob.readers().forEach(name -> reasons.put(name, "shows a new knob")));
-            file.functions().stream()
-                    .filter(function -> function.signature().words().contains("__exit"))
-                    .forEach(function -> reasons.put(function.name(), "__exit"));
-            // A helper comes before its callers.
-            for (int i = file.functions().size() - 1; i >= 0 && !reasons.isEmpty(); i--) {
-                SourceFunction helper = file.functions().get(i);
-                List<String> users = file.on(1, Integer.MAX_VALUE)
-                        .mapToObj(file.units()::get)
-                        .filter(unit ->
-                                unit != helper.signature() && unit.words().contains(helper.name()))
-                        .map(unit -> file.functionAt(unit.first())
-                                .map(SourceFunction::name)
-                                .orElse(""))
-                        .map(user -> reasons.getOrDefault(user, ""))
-                        .toList();
-                if (helper.local() && !users.isEmpty() && !users.contains("")) {
-                    reasons.put(helper.name(), users.get(0));
-                }
-            }
-            return reasons;
-        });
+        Formula own = SourceFile.isSource(path) ? Guards.ofLine(tree.file(path), site.line) : Formula.TRUE;
+        return line.because(tree.reason(Probe.absent(probe.missing(), new Formula.All(List.of(probe.guard(), own)))));
     }
 
     private List<Gap> gaps(List<ChangedLine> missed, LastConditions conditions) {
@@ -447,7 +463,10 @@ public final class PatchCoverage {
                 .stream()
                         .map(name ->
                                 directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", ""))
-                        .map(stem -> probes.files(path -> path.startsWith(stem))));
+                        .map(stem -> {
+                            Probe probe = probes.files(path -> path.startsWith(stem));
+                            return probe.equals(Probe.FILE) ? unbuilt(stem + "c") : probe;
+                        }));
     }
 
     /** The lines of a build file, with comments and Kconfig's help texts blanked. */
@@ -470,6 +489,6 @@ public final class PatchCoverage {
     }
 
     private Probe unbuilt(String path) {
-        return Probe.FILE.without(tree.optionsThatBuild(path));
+        return Probe.absent(Reason.Kind.FILE, Guards.ofFile(path, tree::textIfPresent));
     }
 }

@@ -4,19 +4,20 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.pagetwin.checker.csource.SourceFile;
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.linux.build.Kconfig;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The sources and config of the patched kernel. Files are read on demand. */
 final class PatchedTree {
@@ -27,8 +28,15 @@ final class PatchedTree {
     private final Map<String, SourceFile> parsed = new HashMap<>();
     private final Map<String, String> textsBefore = new HashMap<>();
     private final Map<String, SourceFile> parsedBefore = new HashMap<>();
+    private final Map<Probe, Reason> reasons = new HashMap<>();
+    private final Build build;
+    private final Toolchain tools;
+    private @Nullable Kconfig kconfig;
+    private @Nullable References references;
 
-    PatchedTree(Path root, Series series, Build build) {
+    PatchedTree(Path root, Series series, Build build, Toolchain tools) {
+        this.build = build;
+        this.tools = tools;
         this.root = root;
         series.patched().files().forEach((path, entry) -> texts.put(path, entry.text()));
         series.changes().forEach(change -> texts.put(change.path(), change.after()));
@@ -55,22 +63,39 @@ final class PatchedTree {
         return options;
     }
 
-    /** Those that are off, and that the Makefiles of its directories name for a source file or for one of them. */
-    List<String> optionsThatBuild(String path) {
-        List<String> off = new ArrayList<>();
-        String[] parts = path.replaceFirst("\\.[cS]$", ".o").split("/");
-        String directory = "";
-        for (int i = 0; i < parts.length; directory += parts[i++] + "/") {
-            String entry = Pattern.quote(parts[i] + (i + 1 < parts.length ? "/" : ""));
-            Pattern.compile("(?m)^\\S+-\\$\\((CONFIG_\\w+)\\)\\s*[:+]=(?:.*\\s)?" + entry + "(?!\\S)")
-                    .matcher(textIfPresent(directory + "Makefile").replace("\\\n", " "))
-                    .results()
-                    .map(rule -> String.valueOf(rule.group(1)))
-                    .findFirst()
-                    .filter(option -> !options.contains(option))
-                    .ifPresent(off::add);
+    References references() {
+        References known = references == null ? References.of(build, tools) : references;
+        references = known;
+        return known;
+    }
+
+    /** Why code has no instruction. If its guard holds, that is what the probe says. */
+    Reason reason(Probe absent) {
+        return reasons.computeIfAbsent(absent, probe -> probe.guard()
+                .lacks(this::defined)
+                .map(off -> off.isEmpty() ? Reason.of(probe.missing(), off) : reason(probe, off))
+                .orElse(Reason.of(Reason.Kind.ELSE, List.of())));
+    }
+
+    private Reason reason(Probe probe, Set<String> off) {
+        Kconfig all = kconfig == null ? Kconfig.of(this::textIfPresent) : kconfig;
+        kconfig = all;
+        return all.switchesFor(probe.guard(), options, all::isUsed)
+                .map(switches -> Reason.of(switches.isEmpty() ? probe.missing() : Reason.Kind.OPTION, switches))
+                .or(() -> all.switchesFor(probe.guard(), options, any -> true)
+                        .map(any -> Reason.of(Reason.Kind.UNUSED_OPTION, off)))
+                .orElse(Reason.of(Reason.Kind.IMPOSSIBLE_OPTION, off));
+    }
+
+    /** Whether an option is on, or arm64 replaces a generic function. The guard of a header does not count. */
+    private boolean defined(String name) {
+        if (!name.matches("__HAVE_ARCH_\\w+|_*[a-z]\\w*")) {
+            return options.contains(name);
         }
-        return off;
+        return inputs.stream()
+                .filter(path -> path.startsWith("arch/arm64/include/") && text(path).contains(name))
+                .flatMap(path -> file(path).units().stream())
+                .anyMatch(unit -> unit.name().equals(name) && unit.words().contains("define"));
     }
 
     SourceFile file(String path) {

@@ -1,38 +1,39 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.linux.build.Formula;
 import java.util.BitSet;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * The instructions of which one must run for a piece of source to count as run.
  *
- * @param missing if there are none, why the code is not in the kernel; empty if it is not executable
+ * @param missing if there are none, why the code is not in the kernel; NONE if it is not executable
+ * @param guard the condition under which it would be
  */
-record Probe(Set<Integer> instructions, String missing) {
-    static final Probe NO_CODE = new Probe(Set.of(), "");
-    static final Probe FILE = new Probe(Set.of(), "file");
-    static final Probe IFDEF = new Probe(Set.of(), "#ifdef");
-    static final Probe ELSE = new Probe(Set.of(), "inactive #else");
-    static final Probe ARCHITECTURE = new Probe(Set.of(), "other architecture");
-    static final Probe OPTIMISED = new Probe(Set.of(), "optimised away or merged");
-    static final Probe AMBIGUOUS = new Probe(Set.of(), "cannot evaluate its #if");
+record Probe(Set<Integer> instructions, Reason.Kind missing, Formula guard) {
+    static final Probe NO_CODE = of(Set.of());
+    static final Probe FILE = absent(Reason.Kind.FILE, Formula.TRUE);
+    static final Probe OPTIMISED = absent(Reason.Kind.OPTIMISED, Formula.TRUE);
+    static final Probe AMBIGUOUS = absent(Reason.Kind.AMBIGUOUS, Formula.TRUE);
 
-    /** The same reason, with the config options that would have built the code. */
-    Probe without(List<String> options) {
-        return options.isEmpty() ? this : new Probe(instructions, missing + " without " + String.join(", ", options));
+    static Probe of(Set<Integer> instructions) {
+        return new Probe(instructions, Reason.Kind.NONE, Formula.TRUE);
+    }
+
+    static Probe absent(Reason.Kind missing, Formula guard) {
+        return new Probe(Set.of(), missing, guard);
     }
 
     static Probe any(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
-        String missing = "";
+        Probe first = NO_CODE;
         for (Probe probe : probes.toList()) {
             instructions.addAll(probe.instructions);
-            missing = missing.isEmpty() ? probe.missing : missing;
+            first = first.equals(NO_CODE) ? probe : first;
         }
-        return new Probe(instructions, instructions.isEmpty() ? missing : "");
+        return instructions.isEmpty() ? first : of(instructions);
     }
 
     boolean built() {

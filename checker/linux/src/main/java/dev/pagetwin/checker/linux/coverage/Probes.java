@@ -263,7 +263,7 @@ final class Probes {
     }
 
     private Probe rows(String path, int first, int last) {
-        return new Probe(table.instructions(path, first, last), "");
+        return Probe.of(table.instructions(path, first, last));
     }
 
     Conditionals conditionals(SourceFile file) {

@@ -68,7 +68,7 @@ public final class PatchPage {
                 hunk.newLast() + CONTEXT,
                 index + 1 == all.size() ? after.size() : all.get(index + 1).newFirst() - 1);
         Map<Integer, Status> statuses = new HashMap<>();
-        coverage.lines().forEach(line -> statuses.put(line.number(), line.status()));
+        coverage.lines().stream().filter(line -> !line.deleted()).forEach(line -> statuses.put(line.number(), line.status()));
         List<Map<String, String>> rows = new ArrayList<>();
         for (int line = first; line < hunk.newFirst(); line++) {
             rows.add(row("context", "", line, " ", after));

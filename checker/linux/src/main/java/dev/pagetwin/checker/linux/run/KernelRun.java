@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.campaign.Journal;
 import dev.pagetwin.checker.kernel.explore.AimedSearch;
 import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.kernel.explore.Explorer;
+import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -39,9 +40,11 @@ import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -73,8 +76,9 @@ final class KernelRun {
      * @param kernel null if it did not boot
      * @param coverage the instructions that ran in boots, probes, replays and the search
      * @param regressions the new failures, by the name of their test
+     * @param samples programs that stand for the searches: one for each path through the patch, and the corpus
      */
-    record Done(RunResult result, @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions) {}
+    record Done(RunResult result, @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions, List<Program> samples) {}
 
     /**
      * What the check of a tree needs beyond that of a kernel.
@@ -95,6 +99,7 @@ final class KernelRun {
     private final Judge judge;
     private final Map<String, Finding> regressions = new LinkedHashMap<>();
     private final List<Bug> reported = new ArrayList<>();
+    private final List<Program> samples = new ArrayList<>();
 
     /** The replayed counterexamples that pass, and run the patch. */
     private final List<KernelInput> reachingPatch = new ArrayList<>();
@@ -166,7 +171,7 @@ final class KernelRun {
             // A baseline may accept the crash, but that must not make the run pass.
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
         }
-        return new Done(summary.result(), kernel, runner.coverage(), run == null ? Map.of() : run.regressions);
+        return new Done(summary.result(), kernel, runner.coverage(), run == null ? Map.of() : run.regressions, run == null ? List.of() : run.samples);
     }
 
     /** Ctrl-C in a terminal also ends QEMU. */
@@ -326,6 +331,7 @@ final class KernelRun {
                 summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
             }
             KernelRun.this.report(result.bugs());
+            result.corpus().entries().forEach(entry -> samples.add(entry.program()));
             state.describe(summary);
             summary.searched(state.campaign(), result);
             KernelMonitor used = monitor;
@@ -389,6 +395,10 @@ final class KernelRun {
             saving.unshrunk().forEach(summary::unshrunk);
         }
         runner.coverage().or(search.coverage());
+        Set<Transition.Way> ways = new HashSet<>();
+        search.transitions().stream()
+                .filter(one -> one.ranPatch() && ways.add(one.way()))
+                .forEach(one -> samples.add(one.program()));
         run.describe(summary);
         new ExploreReport(search, run.kernels(), policy, aimed).addTo(summary);
         return search;

@@ -19,6 +19,7 @@ import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.build.KernelBuilder;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
@@ -26,12 +27,14 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +52,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link LinuxTarget}. */
 final class LinuxRun implements AutoCloseable {
+    /** A shorter search judges too few calls to pass. */
+    private static final long MIN_CALLS = 4_000;
+
     private final LinuxTarget target;
     private final LinuxTarget.Request request;
     private final RunContext context;
@@ -65,6 +71,11 @@ final class LinuxRun implements AutoCloseable {
     private final Build patched;
     private final Stacks stacks;
 
+    /** None, except in a further search. */
+    private final KnobValues values;
+
+    private final Findings all;
+
     /** They stay booted for the whole command. */
     private final Map<Runner, VmPool> runners = new HashMap<>();
 
@@ -72,13 +83,27 @@ final class LinuxRun implements AutoCloseable {
     private @Nullable List<TestResult> lost;
 
     /** A base kernel that boots. */
-    private record Base(Build build, VmConfig vm, Runner runner) {}
+    private record Base(Build build, VmConfig vm, Runner runner, PatchCoverage reversed) {}
+
+    /** What the searches have found and run so far. */
+    private record Findings(List<TestResult> tests, BitSet ran, List<Program> samples) {}
+
+    /** What a command does for changed lines that its own programs have not run. */
+    private enum Mode {
+        /** It searches with other values of the new knobs, and on the base. */
+        CHECK,
+        EXPLORE,
+        /** The base has run the same programs already. */
+        REPLAY
+    }
 
     /** Applies and builds the series, so that bad input is reported before anything boots. */
     LinuxRun(LinuxTarget target, RunContext given) {
         this.target = target;
         this.request = target.request();
         summary = new KernelSummary(request.verbose());
+        values = KnobValues.NONE;
+        all = new Findings(new ArrayList<>(), new BitSet(), new ArrayList<>());
         gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
         kernels = new LinuxKernels(target, series, given);
@@ -135,6 +160,32 @@ final class LinuxRun implements AutoCloseable {
                         + patched.notes().stream().map(note -> "; " + note).collect(Collectors.joining()));
     }
 
+    /** A further search on the kernels of the first, with a summary of its own. */
+    private LinuxRun(LinuxRun first, KnobValues values, Budget budget) {
+        this.values = values;
+        target = first.target;
+        request = first.request;
+        seed = first.seed;
+        gate = first.gate;
+        series = first.series;
+        kernels = first.kernels;
+        baseBuild = first.baseBuild;
+        patched = first.patched;
+        stacks = first.stacks;
+        summary = new KernelSummary(request.verbose());
+        all = first.all;
+        RunContext given = first.context;
+        context = new RunContext(
+                budget, seed, given.threads(), given.out(), given.progress(), given.stop(), given.baseline(), given.errors());
+        search = new SearchSettings(first.search.cache(), first.search.mirror(), true, null, first.search.cluster());
+        // To switch a feature off may be what a knob is for.
+        lost = List.of();
+    }
+
+    private VmConfig vm(Build build) {
+        return values.in(kernels.vm(build));
+    }
+
     RunResult check() {
         if (series.patches().isEmpty()) {
             budget();
@@ -153,13 +204,13 @@ final class LinuxRun implements AutoCloseable {
         budget();
         coverage.layouts().forEach(note -> summary.line("layout", note));
         Base base = bootBase();
-        return compare(base, coverage, run -> {
+        return compare(Mode.CHECK, base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
                 summary.line(KernelSummary.SKIPPED, "the replays and the search, because of --fail-fast");
                 return;
             }
-            run.check(tree(base, ran -> gate.wantsMoreSearch(coverage.measure(ran))));
+            run.check(tree(base, incomplete(coverage)));
         });
     }
 
@@ -172,20 +223,20 @@ final class LinuxRun implements AutoCloseable {
             return alone(run -> run.explore(how, policy(null)), "");
         }
         Base base = bootBase();
-        return compare(base, coverage(), run -> run.explore(how, policy(base)));
+        return compare(Mode.EXPLORE, base, coverage(), run -> run.explore(how, policy(base)));
     }
 
     private ExploreReport.Policy policy(@Nullable Base base) {
         if (base == null && request.noFunctionalChange()) {
             summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
         }
-        return new ExploreReport.Policy(request.noFunctionalChange(), this::culprit);
+        return new ExploreReport.Policy(request.noFunctionalChange() && values.equals(KnobValues.NONE), this::culprit);
     }
 
     private String culprit(Kernels both, Change change) {
         return PatchVerdict.firstFailing(series.patches(), patch -> {
                     try {
-                        return both.shows(kernels.vm(kernels.build(patch.after())), change)
+                        return both.shows(vm(kernels.build(patch.after())), change)
                                 ? Verdict.FAIL
                                 : Verdict.PASS;
                     } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
@@ -198,12 +249,12 @@ final class LinuxRun implements AutoCloseable {
     RunResult replay(List<KernelInput> inputs) {
         return series.patches().isEmpty()
                 ? alone(run -> run.replay(inputs), "no new failure in the replayed counterexamples")
-                : compare(bootBase(), coverage(), run -> run.replay(inputs));
+                : compare(Mode.REPLAY, bootBase(), coverage(), run -> run.replay(inputs));
     }
 
     RunResult shrink(KernelInput.Calls input, Path file) {
         Base base = bootBase();
-        KernelTarget kernel = kernel(kernels.vm(patched), base);
+        KernelTarget kernel = kernel(vm(patched), base);
         KernelRun.run(
                 kernel,
                 runner(kernel.vm()),
@@ -225,26 +276,14 @@ final class LinuxRun implements AutoCloseable {
 
     private PatchCoverage coverage() {
         context.progress().at("reading line numbers", 0, 0);
-        List<String> settings = Stream.concat(
+        return PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings());
+    }
+
+    private List<String> settings() {
+        return Stream.concat(
                         request.settings().stream().map(Setting::path),
                         Stream.of(request.append().split("\\s+")))
                 .toList();
-        PatchCoverage coverage =
-                PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings);
-        for (Knob knob : coverage.knobs()) {
-            String state = !knob.writable() ? "read-only" : knob.isAmong(settings) ? "set" : "not set";
-            summary.line("knobs", knob.name() + " (" + knob.kind().text() + ", " + state + ")");
-        }
-        return coverage;
-    }
-
-    /** The instructions of the base that the series changes or deletes, with the branches of their conditions. */
-    private BitSet oldCode(Build base) {
-        Toolchain tools = target.setup().toolchain();
-        PatchCoverage back = PatchCoverage.of(request.tree(), series.reversed(), base, tools, List.of());
-        BitSet marks = back.added();
-        marks.or(back.branches(new Stacks(base, tools)));
-        return marks;
     }
 
     private @Nullable Base bootBase() {
@@ -252,7 +291,11 @@ final class LinuxRun implements AutoCloseable {
         if (build == null) {
             return null;
         }
-        VmConfig vm = kernels.vm(build).withMarks(oldCode(build));
+        Toolchain tools = target.setup().toolchain();
+        PatchCoverage reversed = PatchCoverage.of(request.tree(), series.reversed(), build, tools, settings());
+        BitSet oldCode = reversed.added();
+        oldCode.or(reversed.branches(new Stacks(build, tools)));
+        VmConfig vm = vm(build).withMarks(oldCode);
         context.progress().at("booting the base", 0, 0);
         Runner runner = runner(vm);
         try {
@@ -262,7 +305,7 @@ final class LinuxRun implements AutoCloseable {
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
             // A failure must come from the same VM in every runner.
-            return new Base(build, vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)));
+            return new Base(build, vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)), reversed);
         } catch (GuestException | Runner.Crash e) {
             summary.line("base", "does not boot: " + e.getMessage());
             return null;
@@ -308,7 +351,7 @@ final class LinuxRun implements AutoCloseable {
         return new KernelTarget(
                 vm,
                 base == null ? null : base.vm(),
-                request.words(),
+                values.options(request.words(), request.append()),
                 known,
                 search,
                 target.regressions(),
@@ -318,19 +361,137 @@ final class LinuxRun implements AutoCloseable {
 
     private RunResult alone(Consumer<KernelRun> command, String passed) {
         writeLcov(CoverageReport.EMPTY);
-        KernelRun.run(kernel(kernels.vm(patched), null), context, summary, command);
+        KernelRun.run(kernel(vm(patched), null), context, summary, command);
         return summary.concluded(summary.tests().stream().map(this::withLines).toList(), context, passed);
     }
 
-    private RunResult compare(@Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
+    private RunResult compare(Mode mode, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
         BitSet marks = coverage.marks();
         marks.or(coverage.branches(stacks));
-        KernelTarget kernel = kernel(kernels.vm(patched).withMarks(marks), base);
-        Runner runner = runner(kernel.vm());
+        Runner runner = runner(vm(patched).withMarks(marks));
+        KnobSurvey survey = new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
+        TestResult handlers = null;
+        if (base != null && !coverage.knobs().isEmpty()) {
+            context.progress().at("reading and writing the new knobs", 0, 0);
+            handlers = withLines(survey.run(coverage.knobs(), runner, base.runner()));
+            all.ran().or(survey.ran());
+        }
+        all.tests().addAll(test(runner, base, coverage, command));
+        // A kernel that does not boot has failed the survey too.
+        if (base != null && handlers != null && goesOn()) {
+            all.tests().add(handlers);
+            searchWithKnobs(mode, survey, marks, base, coverage);
+        } else {
+            coverage.knobs().forEach(knob -> summary.line("knobs", knob.name() + " (no other value was searched)"));
+        }
+        CoverageReport report = base == null
+                ? DeletedLines.withoutBase(coverage.measure(all.ran()))
+                : withDeletedLines(mode, base, coverage);
+        return covered(all.tests(), report, "no new failure; " + report.linesRan());
+    }
+
+    private boolean goesOn() {
+        return !context.stop().requested()
+                && all.tests().stream()
+                        .noneMatch(test -> test.isNewFailure() && !context.baseline().accepts(test.signature()));
+    }
+
+    /** Whether more search is worth while, if it has run these instructions so far. */
+    private Predicate<BitSet> incomplete(PatchCoverage coverage) {
+        return ran -> gate.wantsMoreSearch(coverage.measure(union(ran, all.ran())));
+    }
+
+    private static BitSet union(BitSet one, BitSet other) {
+        BitSet both = (BitSet) one.clone();
+        both.or(other);
+        return both;
+    }
+
+    private void searchWithKnobs(Mode mode, KnobSurvey survey, BitSet marks, Base base, PatchCoverage coverage) {
+        List<Knob> unset = coverage.unsetKnobs();
+        List<String> searched = new ArrayList<>();
+        for (KnobValues some : survey.searches(unset.stream().map(survey::choices).toList())) {
+            if (mode == Mode.CHECK && goesOn()) {
+                // A feature that is off by default has not been searched at all.
+                boolean whole = searched.isEmpty() && unset.stream().anyMatch(survey::mayBeOff);
+                searched.addAll(some.assignments());
+                coverage.searchedWith(some.assignments());
+                try (LinuxRun further = new LinuxRun(this, some, share(whole))) {
+                    all.tests().addAll(further.searchAgain(marks, base, coverage));
+                }
+            }
+        }
+        for (Knob knob : coverage.knobs()) {
+            String state = unset.contains(knob) ? survey.describe(knob, searched) : "set";
+            summary.line("knobs", knob.name() + " (" + knob.kind().text() + ", " + state + ")");
+            survey.files(knob).stream().limit(1).forEach(file -> coverage.found(knob, file));
+        }
+    }
+
+    /** The budget of a further search: the whole once more, or a quarter. */
+    private Budget share(boolean whole) {
+        Long steps = context.budget().steps();
+        long calls = steps == null ? KernelRun.PATCH_CALLS : steps;
+        return new Budget(null, whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_CALLS), calls / 4)));
+    }
+
+    /** Returns the results that can change the verdict. Each names the values of the knobs. */
+    private List<TestResult> searchAgain(BitSet marks, Base base, PatchCoverage coverage) {
+        Runner runner = runner(vm(patched).withMarks(marks));
+        String with = "with" + values.options("", "");
+        try {
+            return test(runner, base, coverage, run -> run.check(tree(base, incomplete(coverage)))).stream()
+                    .filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE)
+                    .map(test -> test.withDetail(with + "\n" + test.detail()))
+                    .toList();
+        } catch (BadInput refused) {
+            return List.of(TestResult.of("knobs", Verdict.INCONCLUSIVE, "the kernel does not take these values together")
+                    .withDetail(with + "\n" + refused.getMessage()));
+        }
+    }
+
+    /** The base runs samples of the searches, and is searched itself if the verdict hangs on that. */
+    private CoverageReport withDeletedLines(Mode mode, Base base, PatchCoverage coverage) {
+        DeletedLines deleted = new DeletedLines(coverage, base.reversed());
+        CoverageReport added = coverage.measure(all.ran());
+        // After a search, what this runner has run depends on the cache.
+        BitSet ran = mode == Mode.REPLAY ? base.runner().coverage() : new BitSet();
+        base.runner().close();
+        try (Runner runner = new Runner(base.runner().image())) {
+            deleted.run(runner, all.samples(), ran, context);
+        } catch (GuestException | Runner.Crash e) {
+            summary.line("base", "has stopped while it ran the deleted lines: " + e.getMessage());
+        }
+        BitSet missed = deleted.missed(ran);
+        Predicate<BitSet> passes = more -> gate.judge(deleted.addTo(added, union(ran, more))).verdict() == Verdict.PASS;
+        if (mode == Mode.CHECK && goesOn() && !passes.test(ran) && passes.test(missed)) {
+            summary.detail("budget", "a further search of the base, for deleted lines that had not run");
+            try (LinuxRun further = new LinuxRun(this, KnobValues.NONE, share(true))) {
+                ran.or(further.searchBase(base, missed, passes.negate()));
+            }
+        }
+        return deleted.addTo(added, ran);
+    }
+
+    /** Returns the instructions that ran. The base is compared with itself, so that none of its bugs is new. */
+    private BitSet searchBase(Base base, BitSet marks, Predicate<BitSet> incomplete) {
+        VmConfig vm = base.vm().withMarks(marks);
+        ExploreReport.Policy lenient = new ExploreReport.Policy(false, (any, change) -> "");
+        KernelRun.Tree tree = new KernelRun.Tree(base.build().directory(), seed, lenient, incomplete);
+        return KernelRun.run(kernel(vm, base), runner(vm), base.runner(), context, summary, run -> run.check(tree))
+                .coverage();
+    }
+
+    /** Runs a command on the patched kernel, adds what it ran to {@code all}, and explains its failures. */
+    private List<TestResult> test(
+            Runner runner, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
+        KernelTarget kernel = kernel(vm(patched).withMarks(runner.image().marks()), base);
         KernelRun.Done done =
                 KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
         OverallProgress.stage(context, 0.9);
-        CoverageReport report = coverage.measure(done.coverage());
+        all.ran().or(done.coverage());
+        all.samples().addAll(done.samples());
+        CoverageReport report = coverage.lines(done.coverage());
         Capabilities features = done.kernel();
         List<TestResult> lost = features == null ? List.of() : lostFeatures(base, features);
         List<TestResult> found = new ArrayList<>(lost);
@@ -359,7 +520,7 @@ final class LinuxRun implements AutoCloseable {
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {
             tests.add(TestResult.of("run", Verdict.INCONCLUSIVE, "no test ran"));
         }
-        return covered(tests, report, "no new failure; " + report.linesRan());
+        return tests;
     }
 
     private TestResult withLines(TestResult test) {
@@ -390,7 +551,7 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private Verdict after(Series.Patch patch, Finding finding) {
-        try (Runner runner = new Runner(kernels.vm(kernels.build(patch.after())))) {
+        try (Runner runner = new Runner(vm(kernels.build(patch.after())))) {
             // The program may also meet an unrelated bug of the base.
             return Timing.replay(runner, finding).failures().stream().anyMatch(finding.failure()::sameAs)
                     ? Verdict.FAIL
@@ -402,7 +563,7 @@ final class LinuxRun implements AutoCloseable {
 
     private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
         return PatchVerdict.firstFailing(series.patches(), one -> {
-            try (Runner runner = new Runner(kernels.vm(kernels.build(one.after())))) {
+            try (Runner runner = new Runner(vm(kernels.build(one.after())))) {
                 Capabilities features = Probe.features(runner);
                 return PatchVerdict.atBoot(failure, featuresOf(base, features), features);
             } catch (Runner.Crash crash) {

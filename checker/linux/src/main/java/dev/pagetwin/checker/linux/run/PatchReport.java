@@ -94,7 +94,7 @@ record PatchReport(Series series, RunContext context) {
                 .map(hunk -> test.withLocation(new TestResult.Location(
                         hunk.file().path(),
                         hunk.lines().stream()
-                                .filter(ChangedLine::ran)
+                                .filter(line -> line.ran() && !line.deleted())
                                 .map(ChangedLine::number)
                                 .findFirst()
                                 .orElse(hunk.line()),

@@ -202,16 +202,18 @@ class KernelBuilderTest {
     }
 
     @Test
-    void newOptionsAreSwitchedOnWithTheirDependencies() {
+    void newOptionsAreSwitchedOnWithTheirDependencies() throws IOException {
+        write("Kconfig", "source \"mm/Kconfig\"\nsource \"mm/Kconfig.new\"\n");
         Series series = patch(
                 "mm/Kconfig.new",
                 "config NEW\n\tbool \"new\"\n\tdepends on SWAP && NEEDED\n\thelp\n\t  depends on PROSE\nconfig UNKNOWN\n\tbool\n\tdepends on USELESS\n");
         assertEquals(
                 List.of(
                         "new options switched on: CONFIG_NEW",
-                        "their dependencies switched on, but not in the base kernel: CONFIG_NEEDED",
-                        "new options that stayed off (see --config): CONFIG_UNKNOWN"),
+                        "switched on for the changed code, with and without the series: CONFIG_NEEDED",
+                        "new options that stayed off: CONFIG_UNKNOWN"),
                 build(series).notes());
+        assertThat(builder("").build(series, series.base()).config()).content().contains("CONFIG_NEEDED=y");
     }
 
     @Test

@@ -43,13 +43,13 @@ class CoverageGateTest {
                 return eager_key; // hot
             }
             static void print(void)
-            {
-                out(1);
+            { // hot
+                out(1); // hot
             }
             static int eager_show(void)
-            {
-                print();
-                return 2;
+            { // hot
+                print(); // hot
+                return 2; // hot
             }
             static int eager_store(int value)
             { // set
@@ -159,10 +159,10 @@ class CoverageGateTest {
                 {
                     out(4);
                 } // +}
-                """));
+                """).withImage());
         assertThat(GATE.judge(report).text()).isEqualTo("PASS: 3 of 4 changed lines ran");
         assertThat(report.places(Status.FOLDED)).containsExactly("folded: mm/a.c:6");
-        assertThat(report.places(Status.EXEMPT)).containsExactly("__exit: mm/a.c:13,15");
+        assertThat(report.places(Status.EXEMPT)).containsExactly("nothing in this kernel calls leave(): mm/a.c:13,15");
         assertThat(GATE.wantsMoreSearch(report)).isFalse();
     }
 
@@ -192,7 +192,7 @@ class CoverageGateTest {
                 #endif
                 """,
                 "arch/x86/mm/b.c", "void other(void) // {+\n{\n\tout(8);\n}\n")));
-        assertThat(report.summary()).isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions");
+        assertThat(report.summary()).isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
         assertThat(GATE.judge(report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
         assertThat(report.places(Status.EXEMPT))
@@ -245,11 +245,14 @@ class CoverageGateTest {
     @Test
     void aNewKnobIsNamedAndSettingItLeadsToAPass() throws IOException {
         ToyKernel kernel = kernel(SYSFS_KNOB);
-        CoverageReport unset = measure(kernel);
+        PatchCoverage coverage = kernel.coverage(kernel.additions());
+        assertThat(GATE.judge(coverage.measure(kernel.ran("hot"))).detail()).doesNotContain("--set");
+        coverage.found(coverage.knobs().get(0), "/sys/kernel/mm/eager");
+        CoverageReport unset = coverage.measure(kernel.ran("hot"));
         TestResult result = GATE.judge(unset);
         assertThat(result.text()).matches("INCONCLUSIVE: the new knob eager guards \\d lines that never ran");
         assertThat(result.detail())
-                .containsSubsequence("all of hurry()", "mm/a.c:30: if (on)", "--set /sys/.../eager=VALUE");
+                .containsSubsequence("all of hurry()", "mm/a.c:30: if (on)", "--set /sys/kernel/mm/eager=VALUE");
         assertThat(new CoverageGate(1).judge(unset).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(new CoverageGate(0).judge(unset).verdict()).isEqualTo(Verdict.PASS);
         assertThat(GATE.wantsMoreSearch(unset)).isFalse();
@@ -257,13 +260,13 @@ class CoverageGateTest {
         CoverageReport set =
                 kernel.coverage(kernel.additions(), "/sys/kernel/mm/eager=1").measure(kernel.ran("hot", "set"));
         assertThat(new CoverageGate(100).judge(set).verdict()).isEqualTo(Verdict.PASS);
-        assertThat(set.places(Status.EXEMPT)).containsExactly("shows a new knob: mm/a.c:7,9,11,...");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            struct ctl_table table[] = { { .procname = "go", .data = &on, .mode = 0644 } }; | --set /proc/sys/.../go=VALUE | vm.go=1
-            void init(void) { debugfs_create_bool("go", 0600, 0, &on); } | --set /sys/kernel/debug/.../go=VALUE | /sys/kernel/debug/go=1
+            struct ctl_table table[] = { { .procname = "go", .data = &on, .mode = 0644 } }; | depends on: go | vm.go=1
+            void init(void) { debugfs_create_bool("go", 0600, 0, &on); } | depends on: go | /sys/kernel/debug/go=1
+            struct cftype { void *name, *write; } files[] = { { .name = "go", .write = &on } }; | depends on: go | /cgroup/programs/memory.go=1
             module_param(on, bool, 0444); | --append a.on=VALUE | /sys/module/a/parameters/on=1
             module_param_named(go_on, on, bool, 0644); | --append a.go_on=VALUE | a.go-on=1
             int parse(char *text) { on = *text; return 1; } __setup("go=", parse); | --append go=VALUE | go
@@ -295,7 +298,7 @@ class CoverageGateTest {
                 module_param(on, bool, 0644);
                 static int hits_show(void)
                 {
-                    return 9;
+                    return 9; // hot
                 }
                 struct attribute hits_attr = __ATTR_RO(hits); // +}
                 void entry(volatile int *p)
@@ -462,8 +465,8 @@ class CoverageGateTest {
                         + ("*p = " + i + (i < 100 ? "; // hot\n" : ";\n")).repeat(97) + "}\n")
                 .collect(Collectors.joining()));
         CoverageReport report = measure(kernel);
-        assertThat(report.functionsThatRan()).isEqualTo("f0(), f1(), f2(), f3(), f4(), f5(), f6(), f7() and 92 more");
-        assertThat(GATE.judge(report).message()).isEqualTo("the changed functions f100() and 9 more never ran");
-        assertThat(GATE.judge(report).detail()).hasLineCount(7);
+        assertThat(report.functionsThatRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
+        assertThat(GATE.judge(report).message()).isEqualTo("10 changed functions never ran");
+        assertThat(GATE.judge(report).detail()).hasLineCount(11);
     }
 }

@@ -150,10 +150,10 @@ class PatchCoverageTest {
     @CsvSource(delimiter = '|', textBlock = """
             a.h | 11 | 0 | 1 of 1 line ran
             a.h | 12 | 0 | never ran
-            a.h | 13 | 0 | not built (#ifdef without CONFIG_OFF)
+            a.h | 13 | 0 | not built (needs CONFIG_OFF)
             a.h | 14 | 0 | 1 of 1 line ran
             a.h | 15 | 0 | 1 of 1 line ran
-            a.h | 16 | 0 | not built (optimised away or merged)
+            a.h | 16 | 0 | exempt (nothing in this kernel calls unused())
             a.h | int b | long b | no executable code
             a.h | empty(void) | empty(int x) | no executable code
             a.c | 21 | 0 | 1 of 1 line ran
@@ -161,13 +161,13 @@ class PatchCoverageTest {
             a.c | 23 | 0 | 1 of 1 line ran
             a.c | 24 | 0 | never ran
             a.c | 25 | 0 | not built (optimised away or merged)
-            a.c | 26 | 0 | not built (#ifdef without CONFIG_OFF)
+            a.c | 26 | 0 | not built (needs CONFIG_OFF)
             a.c | int x | long x | 1 of 1 line ran
             a.c | int local | long local | 1 of 1 line ran
             a.c | rare | seldom | no executable code
             a.c | 24 | ~gone(); | surrounding code never ran
             a.c | 27 | ~gone(); | surrounding code ran
-            a.c | endif | ~gone(); | not built (#ifdef without CONFIG_OFF)
+            a.c | endif | ~gone(); | not built (needs CONFIG_OFF)
             a.c | entry | ~void gone(void) { out(0, 0); } | no executable code
             a.c | goto done | return 0 | folded: cannot tell whether it ran
             a.c | 51 | 0 | not built (optimised away or merged)
@@ -182,9 +182,9 @@ class PatchCoverageTest {
             b.S | 31 | 0 | 1 of 1 line ran
             b.S | 32 | 0 | never ran
             b.S | other | ~nop | surrounding code ran
-            off.c | 41 | 0 | not built (file without CONFIG_OFF)
+            off.c | 41 | 0 | not built (needs CONFIG_OFF)
             Makefile | a.o | '' | 1 of 1 line ran
-            Makefile | off.o | '' | not built (file)
+            Makefile | off.o | '' | not built (needs CONFIG_OFF)
             Kconfig | bool | tristate | no executable code
             """)
     void classifies(String path, String now, String was, String expected) {

@@ -33,6 +33,9 @@ record ToyKernel(Map<String, String> files, Build build) {
         }
         Build build = new Build(tree, tree.toString(), Set.of(inputs), List.of(), inputs.length);
         Files.writeString(build.config(), "CONFIG_A=y\n");
+        Files.writeString(
+                tree.resolve("Kconfig"),
+                "config OFF\n\tbool \"off\"\nconfig MEMORY_HOTPLUG\n\tbool \"hotplug\"\nconfig HAVE_PUD\n\tbool\n");
         List<String> arguments = new ArrayList<>(List.of(Toolchain.FLAGS.split(" ")));
         arguments.addAll(List.of("-O2", "-DCONFIG_A", "-nostdlib", "-static", "-Wl,-Ttext=0xffffffc080010000"));
         arguments.addAll(List.of("-o", build.vmlinux().toString()));
@@ -40,6 +43,13 @@ record ToyKernel(Map<String, String> files, Build build) {
         Subprocess.Result result = TOOLS.run(tree, "gcc", arguments.toArray(String[]::new));
         assertThat(result.code()).as(result.err()).isZero();
         return new ToyKernel(files, build);
+    }
+
+    /** Only with an Image does coverage know what refers to a function. */
+    ToyKernel withImage() {
+        TOOLS.run(build.directory(), "objcopy", "--add-symbol", "_text=.text:0", "vmlinux");
+        TOOLS.run(build.directory(), "objcopy", "-O", "binary", "-R", ".note*", "vmlinux", "Image");
+        return this;
     }
 
     /** The instructions of the lines whose comment has one of these words. */

@@ -1,0 +1,138 @@
+package dev.pagetwin.checker.cli;
+
+import static dev.pagetwin.checker.cli.FakeLinux.seed;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** New knobs and deleted lines, from the patch to the exit code. */
+class FeatureSeriesTest {
+    private static final String KNOB = "/proc/sys/vm/eager";
+    private static final int MMAP = FakeVm.firstInstruction(CallType.MMAP);
+
+    /** No call runs this instruction. */
+    private static final int COLD = 9;
+
+    private static FakeLinux linux;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void createTree(@TempDir Path root) throws IOException {
+        linux = new FakeLinux(root, "");
+        Map.of("cold", COLD, "hot", MMAP, "far", FakeVm.firstInstruction(CallType.KEEPONFORK))
+                .forEach((name, instruction) -> Output.write(root.resolve("linux/mm/" + name + ".c"), """
+                        /* instruction %d */
+                        void work(void)
+                        {
+                        lock();
+                        /* instruction %d */
+                        repair();
+                        }
+                        """.formatted(MMAP, instruction)));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        linux.close();
+    }
+
+    private Ran check(String diff) {
+        Finding fixed = new Finding(
+                Program.parse("setup; mmap; keeponfork; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
+        Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
+        Output.write(directory.resolve("a.diff"), diff);
+        return linux.run(
+                directory, "check", "--patch=a.diff", "--counterexamples=old", "--out=new", "--steps=1000", "--threads=1", "--verbose");
+    }
+
+    /** With its other value, the sysctl leads to a return, and to this effect. */
+    private Ran checkSysctl(int initial, String effect) {
+        String other = ";if " + KNOB + "=" + (1 - initial) + " ";
+        String code = """
+                static int eager = %1$d; /* the default */
+                struct ctl_table table[] = { { .procname = "eager", .data = &eager } }; /* no code */
+                /* instruction %2$d */
+                void work(void)
+                {
+                %3$s
+                if (eager != %1$d) // an instruction;
+                /* instruction %4$d */
+                return;
+                }
+                """.formatted(
+                        initial, MMAP, seed("file " + KNOB + " " + initial + other + "runs " + COLD + other + effect), COLD);
+        return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"));
+    }
+
+    @Test
+    void aSysctlThatIsOnByDefaultAndWhoseOffBranchReturnsPasses() {
+        Ran ran = checkSysctl(1, "shift 0");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words()).contains("eager (sysctl, default 1, searched with 0)", "5 of 5 changed lines ran");
+    }
+
+    @Test
+    void aBugBehindAKnobThatIsOffFailsAndReplaysWithItsSetting() throws IOException {
+        Ran ran = checkSysctl(0, "warning eager_bug on mmap map=shared");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        Path cex = Directories.files(directory.resolve("new")).stream()
+                .filter(file -> file.toString().endsWith(".cex"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(Files.readString(cex)).contains("eager_bug", "--set " + KNOB + "=1");
+        assertThat(linux.run(directory, "replay", "--patch=a.diff", "--set=" + KNOB + "=1", cex).code())
+                .isEqualTo(ExitCode.FAIL);
+        assertThat(linux.run(directory, "replay", "--patch=a.diff", cex).code()).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void aWarningOfAStoreHandlerFails() {
+        Ran ran = checkSysctl(0, "warns");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).contains("while booting with --set '" + KNOB + "=1'");
+    }
+
+    private Ran checkDeletion(String file) {
+        return check("--- a/mm/%1$s.c\n+++ b/mm/%1$s.c\n@@ -6,2 +6 @@\n-repair();\n }\n".formatted(file));
+    }
+
+    @Test
+    void aDeletedLineThatTheBaseNeverRunsIsNoPass() {
+        Ran ran = checkDeletion("cold");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.words()).contains("never ran: deleted mm/cold.c:6 in work()");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"hot, false", "far, true"})
+    void theBaseIsSearchedIfTheSamplesMissADeletedLine(String file, boolean searched) {
+        Ran ran = checkDeletion(file);
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+        assertThat(ran.words().contains("a further search of the base")).isEqualTo(searched);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.linux.coverage;
+
+import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The system calls and files through which a guest enters its kernel, read from the source of the executor. */
+final class ExecutorSource {
+    private static final String TEXT = Stream.concat(
+                    Stream.of("executor.c"), find("#include \"(?!protocol)(.*)\"", file("executor.c")))
+            .map(ExecutorSource::file)
+            .collect(Collectors.joining());
+
+    /** With restart_syscall and rt_sigreturn, which the kernel makes for a process. */
+    private static final Set<String> NUMBERS = Stream.concat(
+                    Stream.of("128", "139"), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
+            .collect(Collectors.toSet());
+
+    /** The last part of each string, and of a name such as memory.max. A conversion stands for any text. */
+    private static final Pattern NAMES = Pattern.compile(find("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
+            .map(name -> name.replaceAll("%\\w", ".*"))
+            .collect(Collectors.joining("|", "(.*\\.)?(", ")")));
+
+    private ExecutorSource() {}
+
+    static boolean makes(int systemCall) {
+        return NUMBERS.contains(Integer.toString(systemCall));
+    }
+
+    /** Whether it may open a file of this name, in any directory. */
+    static boolean opens(String name) {
+        return NAMES.matcher(name.replaceFirst(".*/", "")).matches();
+    }
+
+    private static String file(String name) {
+        return Resource.text(Trace.class, "/executor/" + name);
+    }
+
+    private static Stream<String> find(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().map(match -> String.valueOf(match.group(1)));
+    }
+}

@@ -1,0 +1,219 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.checker.linux.coverage.Knob;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Finds the new knobs in a guest, reads and writes them, and plans the searches with other values than the default. */
+final class KnobSurvey {
+    private static final List<String> DIRECTORIES = List.of("/proc/sys/", "/sys/", "/cgroup/programs/");
+
+    /** Each word for "off" is followed by its opposite. */
+    private static final List<String> SWITCH =
+            List.of("0", "1", "N", "Y", "false", "true", "off", "on", "never", "always", "disabled", "enabled");
+
+    /** The most searches with knobs on, and with knobs off. More knobs share them. */
+    private static final int ON_SEARCHES = 3, OFF_SEARCHES = 2;
+
+    private static final int MAX_VALUES = 8;
+
+    /** A knob may have a file for each device, node or folio size. */
+    private static final int MAX_FILES = 16;
+
+    /** The values that a knob takes besides its default. */
+    record Choices(List<KnobValues> on, List<KnobValues> off) {}
+
+    private final Function<KnobValues, Vm.Image> images;
+    private final int room;
+    private final BitSet ran = new BitSet();
+    private final Map<Knob, List<String>> files = new LinkedHashMap<>();
+    private final Map<Knob, String> shown = new HashMap<>();
+    private final Set<Setting> taken = new HashSet<>();
+    private String doing = "listing the files of the guest";
+
+    /**
+     * @param images the patched kernel, with these values
+     * @param given the number of the user's own settings
+     */
+    KnobSurvey(Function<KnobValues, Vm.Image> images, int given) {
+        this.images = images;
+        this.room = Protocol.MAX_SETTINGS - given;
+    }
+
+    /** Runs the show and store handlers. It fails if the kernel crashes or warns: the base does not have these files. */
+    TestResult run(List<Knob> knobs, Runner patched, Runner base) {
+        try {
+            Set<String> added = list(patched);
+            added.removeAll(list(base));
+            for (Knob knob : knobs) {
+                List<String> own = added.stream().filter(path -> knob.isAmong(List.of(path))).limit(MAX_FILES).toList();
+                files.put(knob, own);
+                own.forEach(path -> shown.putIfAbsent(knob, read(patched, path)));
+            }
+            List<Setting> writes = knobs.stream().filter(Knob::writable).flatMap(this::writes).toList();
+            for (int i = 0; i < writes.size() && room > 0; i += room) {
+                write(writes.subList(i, Math.min(writes.size(), i + room)));
+            }
+            return TestResult.of("knobs", Verdict.PASS, "no failure while they were read and written");
+        } catch (Runner.Crash crash) {
+            return TestResult.of("knobs", Verdict.FAIL, crash.failure().text())
+                    .withSignature("knobs: " + crash.failure().title())
+                    .withDetail("while " + doing + "\n" + crash.failure().detail());
+        } catch (GuestException e) {
+            return TestResult.of("knobs", Verdict.INCONCLUSIVE, e.getMessage() + ", while " + doing);
+        }
+    }
+
+    private static Set<String> list(Runner runner) {
+        runner.reset(Call.of(CallType.SETUP));
+        return DIRECTORIES.stream()
+                .flatMap(directory -> runner.vm().read(directory).text().lines())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private String read(Runner runner, String path) {
+        doing = "reading " + Output.oneLine(path);
+        Trace trace = runner.read(path);
+        trace.addCoverageTo(ran);
+        return trace.text().strip();
+    }
+
+    /** Each value, one that the knob should refuse, and its default again. */
+    private Stream<Setting> writes(Knob knob) {
+        return Stream.concat(values(knob).stream(), Stream.of("invalid", initial(knob)))
+                .filter(value -> !value.isEmpty())
+                .flatMap(value -> settings(knob, value));
+    }
+
+    private Stream<Setting> settings(Knob knob, String value) {
+        return files(knob).stream().flatMap(path -> {
+            try {
+                return Setting.parse(List.of(path + "=" + value)).stream();
+            } catch (BadInput notForSet) {
+                return Stream.empty();
+            }
+        });
+    }
+
+    private void write(List<Setting> settings) {
+        KnobValues values = new KnobValues(settings, List.of());
+        doing = "booting with" + values.options("", "");
+        try (Runner runner = new Runner(images.apply(values))) {
+            Map<Integer, ?> refused = runner.vm().bootTrace().refusedSettings();
+            IntStream.range(0, settings.size())
+                    .filter(i -> !refused.containsKey(Protocol.MAX_SETTINGS - room + i))
+                    .forEach(i -> taken.add(settings.get(i)));
+            ran.or(runner.coverage());
+        }
+    }
+
+    /** The instructions that ran. */
+    BitSet ran() {
+        return ran;
+    }
+
+    List<String> files(Knob knob) {
+        return files.getOrDefault(knob, List.of());
+    }
+
+    /** Empty if it is not known. A list of words shows it in brackets. */
+    private String initial(Knob knob) {
+        return shown.getOrDefault(knob, "").replaceFirst("(?s).*\\[(.*)].*", "$1");
+    }
+
+    /** Those worth a try besides the default. Any number but 0 counts as on. */
+    private List<String> values(Knob knob) {
+        String text = shown.getOrDefault(knob, "");
+        List<String> values = new ArrayList<>();
+        if (text.contains("[")) {
+            values.addAll(List.of(text.split("[\\[\\]\\s]+")));
+        } else if (SWITCH.contains(text)) {
+            values.add(SWITCH.get(SWITCH.indexOf(text) ^ 1));
+        } else if (text.matches("\\d+")) {
+            values.add("0");
+        } else if (knob.values().isEmpty()) {
+            values.addAll(List.of("1", "0"));
+        }
+        values.addAll(knob.values());
+        values.removeAll(List.of("", initial(knob)));
+        return values.stream().distinct().limit(MAX_VALUES).toList();
+    }
+
+    /** Whether the knob can be switched on, and is not known to be on by default. */
+    boolean mayBeOff(Knob knob) {
+        return !choices(knob).on.isEmpty() && (choices(knob).off.isEmpty() || initial(knob).isEmpty());
+    }
+
+    Choices choices(Knob knob) {
+        Choices choices = new Choices(new ArrayList<>(), new ArrayList<>());
+        boolean atBoot = knob.kind().isParameter() && writes(knob).noneMatch(taken::contains);
+        for (String value : values(knob)) {
+            KnobValues one = new KnobValues(
+                    settings(knob, value).filter(taken::contains).toList(),
+                    atBoot && value.matches("[\\w+-]+") ? List.of(knob.name() + "=" + value) : List.of());
+            if (!one.equals(KnobValues.NONE)) {
+                (SWITCH.indexOf(value) % 2 == 0 ? choices.off : choices.on).add(one);
+            }
+        }
+        return choices;
+    }
+
+    /** One knob may hide the code of another. So all are on together, and stay on while some are off. */
+    List<KnobValues> searches(List<Choices> knobs) {
+        Set<KnobValues> searches = new LinkedHashSet<>();
+        for (int search = 0; search < ON_SEARCHES + OFF_SEARCHES; search++) {
+            KnobValues all = KnobValues.NONE;
+            int switches = 0;
+            for (Choices knob : knobs) {
+                boolean off = !knob.off.isEmpty() && switches++ % OFF_SEARCHES == search - ON_SEARCHES;
+                List<KnobValues> values = off ? knob.off : knob.on;
+                KnobValues more = values.isEmpty() ? all : all.and(values.get(search < ON_SEARCHES ? search % values.size() : 0));
+                all = more.files().size() <= room ? more : all;
+            }
+            searches.add(all);
+        }
+        searches.remove(KnobValues.NONE);
+        return List.copyOf(searches);
+    }
+
+    /** What became of a knob, given the assignments that the searches have made. */
+    String describe(Knob knob, List<String> searched) {
+        Choices choices = choices(knob);
+        List<String> parts = new ArrayList<>();
+        if (files(knob).isEmpty() && !knob.kind().isParameter()) {
+            return "found no such file in the guest";
+        }
+        if (!knob.writable()) {
+            return "read-only";
+        }
+        parts.add(initial(knob).matches("[\\w +-]+") ? "default " + initial(knob) : "default unknown");
+        Stream.concat(choices.on.stream(), choices.off.stream())
+                .map(values -> values.assignments().get(0))
+                .forEach(one -> parts.add((searched.contains(one) ? "" : "not ") + "searched with " + one.split("=", 2)[1]));
+        return String.join(", ", parts) + (parts.size() == 1 ? ", found no other value that it takes" : "");
+    }
+}

@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.target.Output;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Values for new knobs, on top of the user's {@code --set} and {@code --append}. */
+record KnobValues(List<Setting> files, List<String> parameters) {
+    static final KnobValues NONE = new KnobValues(List.of(), List.of());
+
+    KnobValues and(KnobValues other) {
+        return new KnobValues(
+                Stream.concat(files.stream(), other.files.stream()).toList(),
+                Stream.concat(parameters.stream(), other.parameters.stream()).toList());
+    }
+
+    /** Each as NAME=VALUE. */
+    List<String> assignments() {
+        return Stream.concat(files.stream().map(Setting::toString), parameters.stream()).toList();
+    }
+
+    VmConfig in(VmConfig vm) {
+        KnobValues all = new KnobValues(vm.settings(), List.of(vm.parameters())).and(this);
+        return vm.withSettings(all.files).withParameters(String.join(" ", all.parameters));
+    }
+
+    /** The options of a replay command, given the user's, and the value of their {@code --append}. */
+    String options(String given, String append) {
+        String options = given + files.stream().map(file -> " --set '" + file + "'").collect(Collectors.joining());
+        if (parameters.isEmpty()) {
+            return options;
+        }
+        String all = Output.oneLine(append + " " + String.join(" ", parameters)).strip();
+        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + all.replace("'", "'\\''") + "'";
+    }
+}
