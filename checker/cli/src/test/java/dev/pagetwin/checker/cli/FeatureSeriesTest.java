@@ -58,7 +58,7 @@ class FeatureSeriesTest {
 
     private Ran check(String diff) {
         Finding fixed = new Finding(
-                Program.parse("setup; mmap; keeponfork; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
+                Program.parse("setup; mmap; madvise.keeponfork; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
         Output.write(directory.resolve("a.diff"), diff);
         return linux.run(
