@@ -5,7 +5,7 @@ import dev.pagetwin.checker.target.Output;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes its swap devices. */
+/** A value that the guest writes to a sysfs, sysctl, debugfs or cgroup file at boot, before it makes swap devices. */
 public record Setting(String path, String value) {
     /** Enough for the kernel's files, and safe between quotes in C and in a shell. */
     private static final String PUNCTUATION = "_./=+,:@~^!-";

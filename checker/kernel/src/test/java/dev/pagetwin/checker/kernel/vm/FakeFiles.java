@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 
 /**
  * The knobs of a fake guest, from further clauses of its image. {@code file PATH DEFAULT} takes 0 and 1. {@code if
- * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction, and with {@code warns}
- * it warns.
+ * PATH=VALUE CLAUSE} holds once that was written. With {@code runs N} the boot runs an instruction, and with
+ * {@code warns} it warns.
  */
 final class FakeFiles {
     private static final long EINVAL = 22;

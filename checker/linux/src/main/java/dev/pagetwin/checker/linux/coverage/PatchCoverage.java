@@ -207,8 +207,21 @@ public final class PatchCoverage {
             return Optional.empty();
         }
         return function(line.path(), line.number())
-                .map(reachability::of)
+                .map(function -> reachability
+                        .of(function)
+                        .filter(reason -> reason.kind() != Reason.Kind.NO_CALLER || !unconnected(function)))
                 .orElseGet(() -> reachability.of(probe(line).instructions()));
+    }
+
+    /** A new function that the series uses in no config is untested through no limit of the guest. */
+    private boolean unconnected(SourceFunction function) {
+        return !function.signature().words().contains("__exit")
+                && plans.stream()
+                        .map(plan -> plan.file.path())
+                        .distinct()
+                        .filter(SourceFile::isSource)
+                        .noneMatch(path -> tree.before(path).words().contains(function.name())
+                                || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, function.name())));
     }
 
     /** A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run. */

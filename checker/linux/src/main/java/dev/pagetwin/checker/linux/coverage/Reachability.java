@@ -126,8 +126,7 @@ final class Reachability {
                         .filter(declaration -> declaration.names(name))
                         .toList();
                 List<Unit> users = file.units().stream()
-                        .filter(unit -> unit.words().contains(name) && !unit.name().equals(name))
-                        .filter(unit -> !unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL) && !isPrototype(unit, name))
+                        .filter(unit -> uses(unit, name))
                         .filter(unit -> !probes.conditionals(file).excludes(unit.first()))
                         .filter(unit -> handled.stream().noneMatch(one -> unit.overlaps(one.line(), one.line())))
                         .toList();
@@ -150,8 +149,12 @@ final class Reachability {
         }
     }
 
-    private static boolean isPrototype(Unit unit, String name) {
-        return unit.is(Unit.Kind.DECLARATION)
-                && !unit.words().subList(0, unit.words().indexOf(name)).contains("(");
+    /** Whether a unit mentions a name, other than to declare or define it. */
+    static boolean uses(Unit unit, String name) {
+        int at = unit.words().indexOf(name);
+        return at >= 0
+                && !unit.name().equals(name)
+                && !unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)
+                && (!unit.is(Unit.Kind.DECLARATION) || unit.words().subList(0, at).contains("("));
     }
 }

@@ -64,7 +64,7 @@ final class KnobSurvey {
         this.room = Protocol.MAX_SETTINGS - given;
     }
 
-    /** Runs the show and store handlers. It fails if the kernel crashes or warns: the base does not have these files. */
+    /** Runs the show and store handlers. It fails if the kernel crashes or warns: the base lacks these files. */
     TestResult run(List<Knob> knobs, Runner patched, Runner base) {
         try {
             Set<String> added = list(patched);

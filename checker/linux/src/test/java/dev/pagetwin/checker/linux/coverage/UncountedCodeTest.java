@@ -63,6 +63,13 @@ class UncountedCodeTest {
         assertThat(GATE.judge(report).verdict()).isEqualTo(reason.isEmpty() ? Verdict.INCONCLUSIVE : Verdict.PASS);
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', INCONCLUSIVE", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, PASS"})
+    void aNewFunctionMustHaveACallerInSomeConfig(String caller, Verdict verdict) throws IOException {
+        assertThat(GATE.judge(measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller))).verdict())
+                .isEqualTo(verdict);
+    }
+
     @Test
     void aSeriesOfWhichNothingCanRunIsNoPass() throws IOException {
         assertThat(GATE.judge(measure(SOURCE.formatted("", "").replace("+ hot", "hot"))).text())
