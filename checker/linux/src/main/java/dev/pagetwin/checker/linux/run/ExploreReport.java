@@ -58,6 +58,9 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         JsonArray changes = new JsonArray();
         for (Change change : search.behaviour().changes()) {
             Finding cex = kernels.counterexample(change);
+            if (!summary.isNewChange(KernelFailures.name(cex), change.signature())) {
+ continue;
+ }
             String culprit = change.inRace() ? "" : policy.culprit().apply(cex, change);
             TestResult test = TestResult.of(KernelFailures.name(cex), policy.strict() ? Verdict.FAIL : Verdict.PASS, headline(change))
                     .withSignature(change.signature())

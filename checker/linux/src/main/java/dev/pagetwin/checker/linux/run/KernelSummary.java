@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import java.util.HashSet;
 import java.util.Objects;
 import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.linux.run.KernelResult.Explored;
@@ -67,10 +68,29 @@ final class KernelSummary {
     private final Statistics searches = new Statistics();
 
 
+    /** The names and signatures of the behaviour changes, also of earlier searches. */
+    private Set<String> changed = new HashSet<>();
+
     private @Nullable List<TestResult> changes;
     private @Nullable Explored explored;
     private @Nullable CoverageReport coverage;
     private int unreplayed;
+
+    /** The summary of a further search, which repeats no behaviour change of this one. */
+    KernelSummary further() {
+        KernelSummary further = new KernelSummary();
+        further.changed = changed;
+        return further;
+    }
+
+    /** Whether a behaviour change is yet to be reported. From now on it is not. */
+    boolean isNewChange(String name, String signature) {
+        return changed.add(name) && changed.add(signature);
+    }
+
+    List<TestResult> changes() {
+        return Objects.requireNonNullElse(changes, List.of());
+    }
 
     List<TestResult> tests() {
         return tests;
@@ -154,7 +174,7 @@ final class KernelSummary {
     void compared(List<TestResult> found, boolean strict) {
         tests.addAll(found);
         if (!strict || found.isEmpty()) {
-            changes = Stream.concat(Objects.requireNonNullElse(changes, List.<TestResult>of()).stream(), found.stream()).toList();
+            changes = Stream.concat(changes().stream(), found.stream()).toList();
         }
     }
 
