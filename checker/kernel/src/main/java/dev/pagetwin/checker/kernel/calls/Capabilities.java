@@ -16,11 +16,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param missing the features that it lacks, each with the reason
  * @param countsSlabs whether leaks of kmalloc objects, and so of saved tags, can be seen ({@code CONFIG_SLUB_DEBUG})
  */
-public record Capabilities(String release, int pageSize, Map<Feature, String> missing, boolean countsSlabs) {
-    /** The end of the reason for a feature whose calls succeed, but raise no counter. */
-    public static final String NO_EFFECT = " does not rise";
-
+public record Capabilities(String release, int pageSize, Map<Feature, Reason> missing, boolean countsSlabs) {
     private static final int MAX_DISK_FILE = 4 << 20;
+
+    /**
+     * Why a feature is missing.
+     *
+     * @param noEffect whether its calls succeed and do nothing; otherwise they fail, or were not tried
+     */
+    public record Reason(String text, boolean noEffect) {
+        public static Reason unavailable(String text) {
+            return new Reason(text, false);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
 
     /** A value of {@link Arg#SWAP} that works, if any does. */
     public String anySwapDevice() {
@@ -33,8 +46,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, String> mi
 
     /** These capabilities with a feature turned off. */
     public Capabilities without(Feature feature, String reason) {
-        Map<Feature, String> more = new TreeMap<>(missing);
-        more.putIfAbsent(feature, reason);
+        Map<Feature, Reason> more = new TreeMap<>(missing);
+        more.putIfAbsent(feature, Reason.unavailable(reason));
         return new Capabilities(release, pageSize, more, countsSlabs);
     }
 

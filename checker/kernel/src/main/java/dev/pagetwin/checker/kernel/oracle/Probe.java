@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Capabilities.Reason;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -37,7 +38,7 @@ public final class Probe {
         boolean countsSlabs = vm.read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
         for (Feature feature : CallTable.features()) {
-            String reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD
+            Reason reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD
                     ? refusal(found, feature, runner)
                     : null;
             if (reason != null) {
@@ -54,18 +55,20 @@ public final class Probe {
                 : new Program(probe.setup().with(Arg.SWAP, kernel.anySwapDevice()), probe.calls());
     }
 
-    private static @Nullable String refusal(Capabilities found, Feature feature, Runner runner) {
+    private static @Nullable Reason refusal(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
-            return runner.image().oneCpuBecause();
+            String why = runner.image().oneCpuBecause();
+            return why == null ? null : Reason.unavailable(why);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
         if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
-            return "pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest";
+            return Reason.unavailable("pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest");
         }
         Program probe = program(found, feature);
         Call setup = probe.setup();
         if (!found.fitsDisk(setup)) {
-            return "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest";
+            return Reason.unavailable(
+                    "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
         }
         runner.reset(setup);
         String before = counter(runner, feature.counter());
@@ -76,27 +79,27 @@ public final class Probe {
             Trace.Completion completion = trace.completion(i);
             String name = (i == 0 ? setup : probe.calls().get(i - 1)).type().text();
             if (completion != null && completion.seen().result() < 0) {
-                return name + " returns " + Errno.text(completion.seen().result());
+                return Reason.unavailable(
+                        name + " returns " + Errno.text(completion.seen().result()));
             }
             if (completion != null
                     && completion.seen().pages().stream().anyMatch(page -> page.fault() == Observation.Fault.ERROR)) {
-                return name + " fails";
+                return Reason.unavailable(name + " fails");
             }
         }
         return !outcome.crashed() && !before.isEmpty() && before.equals(counter(runner, feature.counter()))
-                ? feature.counter() + Capabilities.NO_EFFECT
+                ? new Reason(feature.counter() + " does not rise", true)
                 : null;
     }
 
     /** The line of {@code /proc/vmstat}; empty if there is none. */
     private static String counter(Runner runner, String event) {
-        return event.isEmpty()
-                ? ""
-                : runner.vm()
-                        .read("/proc/vmstat")
-                        .text()
-                        .lines()
-                        .filter(line -> line.startsWith(event + " "))
-                        .collect(Collectors.joining());
+        if (event.isEmpty()) {
+            return "";
+        }
+        // Reading this file adds up what the CPUs have counted in batches.
+        runner.vm().read("/proc/sys/vm/stat_refresh");
+        String vmstat = runner.vm().read("/proc/vmstat").text();
+        return vmstat.lines().filter(line -> line.startsWith(event + " ")).collect(Collectors.joining());
     }
 }

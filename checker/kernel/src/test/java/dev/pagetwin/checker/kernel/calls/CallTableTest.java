@@ -69,7 +69,7 @@ class CallTableTest {
     @Test
     void aCallNeedsTheFeaturesOfItsRow() {
         Feature guards = Feature.named("guard regions");
-        Capabilities kernel = new Capabilities("test", 4096, Map.of(guards, "too old"), true);
+        Capabilities kernel = new Capabilities("test", 4096, Map.of(), true).without(guards, "too old");
         assertThat(kernel.lacks(Program.parse("setup; madvise.guard-remove"))).isSameAs(guards);
         assertThat(kernel.lacks(Program.parse("setup; madvise.free"))).isNull();
     }

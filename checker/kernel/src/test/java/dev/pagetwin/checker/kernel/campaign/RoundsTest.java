@@ -201,7 +201,7 @@ class RoundsTest {
                 .vm();
         campaign = new Campaign(
                 vm.withParameters("warn"),
-                new Capabilities("6.12", 4096, Map.of(Feature.BRD, "absent"), false),
+                new Capabilities("6.12", 4096, Map.of(), false).without(Feature.BRD, "absent"),
                 1,
                 List.of(),
                 null);

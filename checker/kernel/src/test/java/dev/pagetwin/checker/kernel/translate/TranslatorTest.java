@@ -21,7 +21,8 @@ class TranslatorTest {
     private static final Path FILES = Path.of(System.getProperty("pagetwin.root", ".."), "counterexamples");
 
     private static Capabilities kernel(int pageSize) {
-        return new Capabilities("test", pageSize, pageSize == 4096 ? Map.of() : Map.of(Feature.THP, "too large"), true);
+        Capabilities all = new Capabilities("test", pageSize, Map.of(), true);
+        return pageSize == 4096 ? all : all.without(Feature.THP, "too large");
     }
 
     private static Counterexample load(String name) throws Exception {

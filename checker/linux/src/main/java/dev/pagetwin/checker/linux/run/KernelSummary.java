@@ -402,7 +402,7 @@ final class KernelSummary {
         if (!kernel.countsSlabs()) {
             reasons.put("leaks of saved tags", NO_SLABS);
         }
-        kernel.missing().forEach((feature, reason) -> reasons.put(feature.text(), reason));
+        kernel.missing().forEach((feature, reason) -> reasons.put(feature.text(), reason.text()));
         String unreached = "not reached within the budget";
         for (String device : Arg.SWAP.words()) {
             if (done.get("swap " + device) == 0 && kernel.lacks(Program.parse("setup swap=" + device)) == null) {

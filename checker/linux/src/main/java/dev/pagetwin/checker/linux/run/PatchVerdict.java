@@ -22,7 +22,7 @@ final class PatchVerdict {
                 .filter(entry -> base.has(entry.getKey()))
                 .map(entry -> TestResult.of(
                         "lost " + entry.getKey().text(),
-                        entry.getValue().endsWith(Capabilities.NO_EFFECT) ? Verdict.INCONCLUSIVE : Verdict.FAIL,
+                        entry.getValue().noEffect() ? Verdict.INCONCLUSIVE : Verdict.FAIL,
                         "works only without the patch: " + entry.getValue()))
                 .toList();
     }

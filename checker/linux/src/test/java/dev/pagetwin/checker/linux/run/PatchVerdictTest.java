@@ -55,7 +55,8 @@ class PatchVerdictTest {
 
     @Test
     void aCallThatNoLongerHasAnEffectIsNeitherPassedNorBlamed() {
-        Capabilities less = KERNEL.without(Feature.named("storing in zswap"), "zswpout" + Capabilities.NO_EFFECT);
+        Capabilities.Reason idle = new Capabilities.Reason("in any words", true);
+        Capabilities less = new Capabilities("6.12", 4096, Map.of(Feature.named("storing in zswap"), idle), true);
         assertThat(exitCode(PatchVerdict.lostFeatures(KERNEL, less).get(0))).isEqualTo(3);
     }
 
