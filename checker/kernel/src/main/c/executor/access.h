@@ -19,16 +19,8 @@ static void on_signal(int signal, struct siginfo *info)
 	__builtin_longjmp(self->recovery, 1);
 }
 
-static u8 byte_of(struct granule granule)
-{
-	u8 byte = granule.low | granule.high;
-	struct granule whole = granule_of(byte);
-
-	return granule.low == whole.low && granule.high == whole.high ? byte : TORN;
-}
-
 /* One instruction each, so that a race cannot tear a granule. */
-static u8 load(u64 address)
+static struct granule load(u64 address)
 {
 	struct granule granule;
 
@@ -36,13 +28,11 @@ static u8 load(u64 address)
 	             : "=&r"(granule.low), "=&r"(granule.high)
 	             : "r"(address)
 	             : "memory");
-	return byte_of(granule);
+	return granule;
 }
 
-static void store(u64 address, u8 byte)
+static void store(u64 address, struct granule granule)
 {
-	struct granule granule = granule_of(byte);
-
 	asm volatile("stp %0, %1, [%2]"
 	             :
 	             : "r"(granule.low), "r"(granule.high), "r"(address)
@@ -69,7 +59,7 @@ static void write_granules(const struct call *call, int page)
 		if (call->type == CALL_STG)
 			stg(address, (call->tag + added) % TAGS);
 		else
-			store(address, (call->data + added) % TORN);
+			store(address, granule_of((call->data + added) % TORN, g));
 	}
 }
 
@@ -97,7 +87,7 @@ static long read_through_udmabuf(u64 position, struct granule *data)
 	sys(close, fd);
 	if (page < 0)
 		return page;
-	*data = granule_of(load(page + position % page_size));
+	*data = load(page + position % page_size);
 	sys(munmap, page, page_size);
 	return sizeof(*data);
 }
@@ -124,7 +114,8 @@ static u8 *filled_buffer(const struct thread *self)
 
 	for (u64 i = 0; i < page_size / sizeof(*words); i++)
 		((volatile u64 *)words)[i] = 0;
-	store((u64)words + granule_offset(self->call.granule), self->call.data);
+	store((u64)words + granule_offset(self->call.granule),
+	      granule_of(self->call.data, self->call.granule));
 	return (u8 *)words;
 }
 
@@ -181,7 +172,7 @@ static int access_by_kernel(struct thread *self, u64 address)
 	const struct call *call = &self->call;
 	struct access *seen = &self->message.access;
 	u64 position = position_of(call->off) + granule_offset(call->granule);
-	struct granule data = granule_of(call->data);
+	struct granule data = granule_of(call->data, call->granule);
 	struct iovec local = { (u64)&data, sizeof(data) };
 	struct iovec remote = { address, sizeof(data) };
 	struct iovec tag = { (u64)&seen->tags[call->granule], 1 };
@@ -220,7 +211,7 @@ static int access_by_kernel(struct thread *self, u64 address)
 	default:
 		return 0;
 	}
-	seen->data[call->granule] = byte_of(data);
+	seen->data[call->granule] = value_of(data, call->granule);
 	return done == sizeof(data);
 }
 
@@ -236,14 +227,15 @@ static __attribute__((noinline)) int access_page(struct thread *self, int page)
 		     g++) {
 			u64 at = address + (small ? (u64)g * GRANULE_SIZE : granule_offset(g));
 
-			seen->data[g] = load(at);
+			seen->data[g] = value_of(load(at), g);
 			seen->tags[g] = ldg(at);
 		}
 		return FAULT_NONE;
 	case CALL_LOAD:
 	case CALL_CHECKED_LOAD:
 	case CALL_HWPOISON:
-		seen->data[call->granule] = load(address | (u64)call->tag << TAG_SHIFT);
+		seen->data[call->granule] =
+			value_of(load(address | (u64)call->tag << TAG_SHIFT), call->granule);
 		return FAULT_NONE;
 	case CALL_LDG:
 		seen->tags[call->granule] = ldg(address);

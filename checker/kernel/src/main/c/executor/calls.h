@@ -279,18 +279,6 @@ static long raise_watermarks(void)
 	return set_minimum((first > second ? first : second) * 9 / 10);
 }
 
-/* Unlike a page fault, a new hugetlb page fails cleanly if reclaim cannot make room for it. */
-static long allocate_on_first_node(void)
-{
-	char path[TEXT_SIZE];
-	long pages;
-
-	format(path, "/sys/devices/system/node/node0/hugepages/hugepages-%dkB/nr_hugepages",
-	       (int)(page_size * CONT_PTES(__builtin_ctzl(page_size)) >> 10));
-	pages = read_number(path, "");
-	return status(pages) ?: echo(path, "%d", (int)pages + 1) ?: echo(path, "%d", (int)pages);
-}
-
 /* A page fault wakes kswapd. It cannot reach its goal, so it runs until the pressure ends. */
 static long run_kswapd(long duration)
 {
@@ -304,16 +292,71 @@ static long run_kswapd(long duration)
 	return 0;
 }
 
-static long do_pressure(const struct call *call)
+static long do_kswapd(const struct call *call)
 {
 	long usual = read_number(VM "min_free_kbytes", "");
 	long result = status(usual) ?: raise_watermarks();
 
 	if (result)
 		return result;
-	result = call->type == CALL_KSWAPD ? run_kswapd(KSWAPD_TIME + call->wait * MICROSECOND)
-	                                   : allocate_on_first_node();
+	result = run_kswapd(KSWAPD_TIME + call->wait * MICROSECOND);
 	echo(VM "min_free_kbytes", "%d", (int)usual);
+	return result;
+}
+
+/* Reclaim chooses a list by these counts. With stale ones it overlooks new pages. */
+static void refresh_lru_sizes(void)
+{
+	flush(VM "stat_refresh");
+	read_number("/cgroup/memory.stat", "");
+}
+
+/* Puts the first node below its minimum, and keeps the second above for everybody else. The
+ * per-CPU lists would make up for a smaller deficit. With a larger one, reclaim is throttled. */
+static long starve_first_node(void)
+{
+	long wanted = free_share(0, 0) * 3 / 2, most = free_share(1, 0) * 19 / 20;
+
+	return set_minimum(wanted < most ? wanted : most);
+}
+
+/* Unlike a page fault, a new hugetlb page fails cleanly if reclaim cannot make room for it. */
+static long allocate_on_first_node(void)
+{
+	/* Each reclaims about 32 pages, and the metadata of file systems comes first. */
+	const int attempts = 5;
+	char path[TEXT_SIZE];
+	long pages, result;
+
+	format(path, "/sys/devices/system/node/node0/hugepages/hugepages-%dkB/nr_hugepages",
+	       (int)(page_size * CONT_PTES(__builtin_ctzl(page_size)) >> 10));
+	pages = read_number(path, "");
+	result = status(pages);
+	for (int i = 0; i < attempts && !result; i++)
+		result = echo(path, "%d", (int)pages + 1);
+	return result ?: echo(path, "%d", (int)pages);
+}
+
+static long do_direct_reclaim(struct thread *self)
+{
+	char path[TEXT_SIZE];
+	int swap_file = open(swap_path(path, ARG_SWAP_FILE), O_RDONLY);
+	int priority = self->priority;
+	long usual = read_number(VM "min_free_kbytes", ""), result;
+
+	/* Reclaim would take this page cache in place of the pages under test. */
+	sys(fadvise, swap_file, 0, 0, FADV_DONTNEED);
+	sys(close, swap_file);
+	/* This keeps kswapd from doing the work. Direct reclaim overrides it as a last resort. */
+	echo(CGROUP "memory.low", "max");
+	/* A real-time thread would get the reserves. */
+	set_priority(self, 0);
+	drain_lru_batches();
+	refresh_lru_sizes();
+	result = status(usual) ?: starve_first_node() ?: allocate_on_first_node();
+	echo(VM "min_free_kbytes", "%d", (int)usual);
+	set_priority(self, priority);
+	echo(CGROUP "memory.low", "0");
 	return result;
 }
 
@@ -341,10 +384,7 @@ static void be_hog(void *unused)
 	sys(madvise, start, size, MADV_NOHUGEPAGE);
 	for (int round = 0; round < HOG_ROUNDS; round++) {
 		if (round && !shared->pressure_ended) {
-			flush(VM "stat_refresh");
-			/* This updates the counts by which reclaim chooses a list. Without it, 6.12
-			 * has killed the child. */
-			read_number("/cgroup/memory.stat", "");
+			refresh_lru_sizes();
 			set_minimum(free_share(node, -HOG_DEFICIT));
 		}
 		sys(madvise, start + round * part, part, MADV_POPULATE_WRITE);
@@ -503,6 +543,13 @@ static long do_pin(struct thread *self, u64 address)
 	return sys(io_uring_register, own->ring, IORING_REGISTER_BUFFERS, &page, 1);
 }
 
+static long prepare_dma(const struct call *call)
+{
+	struct granule data = granule_of(call->data, call->granule);
+
+	return status(sys(pwrite, source_fd, &data, sizeof(data)));
+}
+
 static long do_dma(struct resources *own, const struct call *call)
 {
 	volatile u32 *submitted = (u32 *)(own->queues + own->layout.sq_tail);
@@ -513,7 +560,6 @@ static long do_dma(struct resources *own, const struct call *call)
 	*own->submission = (struct submission){
 		.opcode = IORING_OP_READ_FIXED,
 		.fd = source_fd,
-		.offset = call->data * GRANULE_SIZE,
 		.address = own->pinned + granule_offset(call->granule),
 		.length = GRANULE_SIZE,
 	};
@@ -656,6 +702,8 @@ static long prepare_call(struct thread *self)
 	case CALL_PIN:
 		own->pinned = address_of(self->call.va);
 		return own->ring ? 0 : open_ring(own);
+	case CALL_DMA:
+		return prepare_dma(&self->call);
 	case CALL_DIRECT_READ:
 		return prepare_direct_read(self);
 	case CALL_GUEST_LDG:
@@ -775,8 +823,9 @@ static long make_call(struct thread *self)
 	case CALL_RECLAIM:
 		return do_reclaim(size, call->wait * MICROSECOND);
 	case CALL_KSWAPD:
+		return do_kswapd(call);
 	case CALL_DIRECT_RECLAIM:
-		return do_pressure(call);
+		return do_direct_reclaim(self);
 	case CALL_MEMORY_HOG:
 		return do_memory_hog(self);
 	case CALL_ZRAM_WRITEBACK:

@@ -10,6 +10,8 @@
 
 #include "runtime.h"
 
+#include "granule.h"
+
 #include "state.h"
 
 #include "kvm.h"

@@ -159,7 +159,7 @@ static int access_by_guest(struct thread *self, u64 address, int page)
 	struct guest *guest = &self->process->own.guest;
 	u8 *tag = &self->message.access.tags[call->granule];
 	int added = varied(call, page, call->granule), done;
-	struct granule value = granule_of((call->data + added) % TORN);
+	struct granule value = granule_of((call->data + added) % TORN, call->granule);
 
 	*tag = (call->tag + added) % TAGS;
 	switch (call->type) {

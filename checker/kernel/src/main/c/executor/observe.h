@@ -118,5 +118,6 @@ static long do_observe(struct thread *self)
 		observe_file(self);
 	else
 		observe_system(self);
+	flush_console();
 	return 0;
 }

@@ -28,15 +28,6 @@ static void become(struct thread *self)
 	self->tid = sys(gettid, 0);
 }
 
-static void set_priority(struct thread *thread, int priority)
-{
-	if (thread->priority == priority)
-		return;
-	thread->priority = priority;
-	sys(sched_setscheduler, thread->tid,
-	    (priority ? SCHED_FIFO : SCHED_OTHER) | SCHED_RESET_ON_FORK, &priority);
-}
-
 /* Does nothing if there is no such CPU. */
 static void move_to_cpu(int cpu)
 {
@@ -365,6 +356,7 @@ static void run_program(struct thread *self)
 		;
 	sys(close, shared->file);
 	sys(close, shared->direct_file);
+	flush_console();
 }
 
 static u64 find_page_size(u64 *stack)

@@ -112,11 +112,11 @@ static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
 static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd, page_flags_fd, page_count_fd;
-static int kvm_fd;
+static int kvm_fd, consoles_fd;
 /* A file with O_DIRECT. It has a page for each buffer. */
 static int scratch_fd;
 static u64 device_address;
-/* A mapping of source_fd, which holds each value of a granule, and from the second page on the
+/* A mapping of source_fd, which holds the granule that dma writes, and from the second page on the
  * source of UFFDIO_COPY. */
 static u8 *source;
 
@@ -139,6 +139,15 @@ static void offer_snapshot(struct thread *self, int type)
 	asm volatile("yield");
 	send(self, type, 0);
 	asm volatile("yield");
+}
+
+static void set_priority(struct thread *thread, int priority)
+{
+	if (thread->priority == priority)
+		return;
+	thread->priority = priority;
+	sys(sched_setscheduler, thread->tid,
+	    (priority ? SCHED_FIFO : SCHED_OTHER) | SCHED_RESET_ON_FORK, &priority);
 }
 
 static u64 address_of(int page)
@@ -166,20 +175,6 @@ static u64 granule_offset(int granule)
 	u64 stride = shared->unit / GRANULE_SIZE / GRANULES;
 
 	return (granule * stride + granule * (stride - 1) / (GRANULES - 1)) * GRANULE_SIZE;
-}
-
-struct granule {
-	u64 low;
-	u64 high;
-};
-
-/* The 16 bytes that stand for a value. Some leave one word zero, so that code which looks at only
- * some words of a page is noticed. */
-static struct granule granule_of(u8 value)
-{
-	u64 word = value * (~0UL / 0xff);
-
-	return (struct granule){ value % 8 == 6 ? 0 : word, value % 8 == 5 ? 0 : word };
 }
 
 /* What a call adds to its data or tag in a granule of its n-th page. */

@@ -74,7 +74,7 @@ static void attach_loop(const char *device, int file)
 static void fill_stale(void *start, u64 size)
 {
 	for (struct granule *granule = start; size; size -= sizeof(*granule))
-		*granule++ = granule_of(STALE_DATA);
+		*granule++ = granule_of(STALE_DATA, 0);
 }
 
 /* The plugin fills all memory before the boot. This fills the pages that the boot has used and
@@ -380,6 +380,15 @@ static void flush(const char *path)
 	sleep(0, 100 * MICROSECOND);
 }
 
+/* printk defers what dump_stack() prints until the next tick. Listing the consoles takes their
+ * lock, whose release prints it. */
+static void flush_console(void)
+{
+	char first;
+
+	sys(pread, consoles_fd, &first, sizeof(first), 0);
+}
+
 /* move_pages() does that even if it has no page to move. */
 static void drain_lru_batches(void)
 {
@@ -446,10 +455,8 @@ static void create_source(void)
 	sys(ftruncate, source_fd, page_size + largest_range());
 	source = (u8 *)sys(mmap, 0, page_size + largest_range(), PROT_READ | PROT_WRITE, MAP_SHARED,
 	                   source_fd);
-	for (int value = 0; value < TORN; value++)
-		((struct granule *)source)[value] = granule_of(value);
-	copied = (u64 *)(source + page_size);
-	for (u64 i = 0, words = largest_range() / sizeof(*copied); i < words; i++)
+	copied = (u64 *)source;
+	for (u64 i = 0, words = (page_size + largest_range()) / sizeof(*copied); i < words; i++)
 		copied[i] = COPIED * (~0UL / 0xff);
 }
 
@@ -511,6 +518,9 @@ static void prepare_system(void)
 		{ NUMA "scan_period_min_ms", "0" },
 		{ NUMA "scan_period_max_ms", "0" },
 		{ VM "mmap_min_addr", "0" },
+		/* With less than 512 MB the kernel turns all of THP off. */
+		{ THP "use_zero_page", "1" },
+		{ THP "defrag", "madvise" },
 		{ THP "enabled", "madvise" },
 		{ THP "shmem_enabled", "advise" },
 		{ KSM "sleep_millisecs", "1" },
@@ -557,6 +567,7 @@ static void prepare_system(void)
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
 	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
 	write_firmware();
+	consoles_fd = open("/sys/class/tty/console/active", O_RDONLY);
 	kvm_fd = open("/dev/kvm", O_RDWR);
 	udmabuf_fd = open("/dev/udmabuf", O_RDWR);
 	page_flags_fd = open("/proc/kpageflags", O_RDONLY);

@@ -24,7 +24,7 @@ public enum Arg {
     BEYOND("the mapping ends past the largest file size"),
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
-    DATA("the byte that fills a granule", 0, Content.TORN - 1),
+    DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.TORN - 1),
     TAG("the MTE tag", 0, Content.TAGS - 1),
     VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
     IO("the I/O is buffered, O_DIRECT on the whole page, or RWF_DONTCACHE", "buffered direct dontcache"),

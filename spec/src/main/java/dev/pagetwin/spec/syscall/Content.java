@@ -13,11 +13,14 @@ public final class Content {
     public static final int GRANULES = 256;
     public static final int TAGS = 16;
 
-    /** Stands for a granule whose bytes differ from each other. No program writes such a granule. */
+    /** Stands for a granule whose bytes are those of no value. No program writes such a granule. */
     public static final int TORN = 255;
 
     /** The byte that fills the source of {@code UFFDIO_COPY}. */
     public static final int COPIED = 200;
+
+    /** Data from this value on stands for pseudo-random bytes, which differ by granule and do not compress. */
+    public static final int NOISE = 201;
 
     /** A new page: data 0 and tags 0. */
     public static final Content ZERO = new Content(new byte[2 * GRANULES]);

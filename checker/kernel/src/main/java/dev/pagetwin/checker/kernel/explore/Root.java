@@ -112,13 +112,18 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
                 calls.add(on(CallType.STG, range).with(Arg.TAG, 3).with(Arg.VARY, range.len() > 1));
             }
         }
+        if (then.contains("noise")) {
+            // The last call stays the last, since races use it.
+            calls.add(calls.size() - 1, noise(folio.page(size() / 2), 0, Content.GRANULES));
+            calls.add(calls.size() - 1, noise(folio.page(size() - 1), Content.GRANULES / 4, Content.GRANULES / 2));
+        }
         then.forEach(step -> calls.addAll(calls(step, folio)));
         return new Program(setup, calls);
     }
 
     private List<Call> calls(String step, Range folio) {
         return switch (step) {
-            case "tail-only", "unwritten", "untouched" -> List.of();
+            case "tail-only", "unwritten", "untouched", "noise" -> List.of();
             case "target" ->
                 List.of(
                         mmap.with(Arg.VA, size()),
@@ -135,6 +140,13 @@ public record Root(String name, Call setup, Call mmap, List<String> then, boolea
                                 ? Call.parse(step)
                                 : Call.parse(step).with(Arg.LEN, size()));
         };
+    }
+
+    private static Call noise(Range page, int granule, int granules) {
+        return on(CallType.STORE, page)
+                .with(Arg.GRANULE, granule)
+                .with(Arg.GRANULES, granules)
+                .with(Arg.DATA, Content.NOISE);
     }
 
     /** Of a race: which pages exist. */

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds a WARN, BUG, oops or stall in what a guest reported, and names it by the function in which it happened. */
+/** Finds a WARN, BUG, oops, stall or stack dump in what a guest reported, and names it by its function. */
 final class Crashes {
     private static final int MAX_LINES = 60;
     private static final Pattern REPORT = Pattern.compile(
@@ -19,6 +19,27 @@ final class Crashes {
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
 
     private static final Pattern ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
+
+    /** The line before the output of {@code dump_stack()}, and that output. Group 2 is the caller. */
+    private static final Pattern DUMP = Pattern.compile(
+            "^(.*\n)?.*CPU: \\d+ .*Comm: .*\n(?:.*\n){1,12}?(?:.* _*dump_stack(?:_lvl)?\\+0x.*\n)++.*? " + FUNCTION
+                    + ".*(?:\n.*\\+0x.*){0," + MAX_LINES + "}",
+            Pattern.MULTILINE);
+
+    /**
+     * The stacks with which a correct kernel answers what programs do on purpose. A patch may reword a message, so
+     * a function that only reports is also known by its name.
+     */
+    private static final Pattern PROVOKED = Pattern.compile(String.join(
+            "|",
+            // Injected failures, and the allocations that fail by them or by raised watermarks.
+            "should_fail|fail_dump|, probability \\d",
+            "warn_alloc|, mode:0x",
+            "percpu: allocation failed",
+            "dump_header|invoked oom-killer",
+            // The kernel accesses a page below a stack, or meets a userfault for which it cannot wait.
+            "GUP no longer grows",
+            "ALLOW_RETRY missing"));
 
     private Crashes() {}
 
@@ -37,7 +58,7 @@ final class Crashes {
             return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
         }
         if (trace.end() != Trace.End.STALLED) {
-            return null;
+            return stackDump(trace.console(), call);
         }
         boolean spins = trace.stack().length > 0;
         String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
@@ -46,6 +67,16 @@ final class Crashes {
                 : "a call sleeps forever";
         // The innermost function of a loop differs from sample to sample; the system call does not.
         return new Failure(Failure.Kind.STALL, first(spins ? ENTRY : FUNCTION, stack), call, message, stack, null, 0);
+    }
+
+    private static @Nullable Failure stackDump(String console, int call) {
+        for (Matcher dump = DUMP.matcher(console); dump.find(); ) {
+            if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
+                String subject = "stack dump in " + dump.group(2);
+                return new Failure(Failure.Kind.REPORT, subject, call, "dump_stack() ran", dump.group(), null, 0);
+            }
+        }
+        return null;
     }
 
     private static Failure.Kind kind(String line) {

@@ -168,12 +168,23 @@ final class Chain {
             }
             default -> {
                 add(CallType.STORE, program.accessed(pages));
+                if (dice.oneIn(4)) {
+                    storeNoise(dice.oneIn(3) ? program.accessed(pages) : page());
+                }
                 add(program.tagging(), program.accessed(pages));
                 if (program.accessed(pages).len() < pages.len()) {
                     dirty(pages.page(pages.len() - 1));
                 }
             }
         }
+    }
+
+    /** A whole page of noise is incompressible. A part of one compresses to about that size. */
+    private void storeNoise(Range range) {
+        program.add(Generator.on(CallType.STORE, range)
+                .with(Arg.GRANULES, dice.oneIn(3) ? 1 + dice.below(Content.GRANULES) : Content.GRANULES)
+                .with(Arg.DATA, Content.NOISE)
+                .with(Arg.VARY, true));
     }
 
     private void dirty(Range page) {

@@ -215,6 +215,7 @@ public final class CReproducer {
         int plugin = qemu.indexOf("-plugin");
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
+        qemu.replaceAll(word -> word.replace(VmConfig.CONSOLE, "console=ttyAMA0"));
         qemu.replaceAll(word -> word.contains(" ") ? '"' + word.strip() + '"' : word);
         Disk disk = program.setup().is(Arg.FILE, "large-blocks") ? Disk.LARGE_BLOCKS : Disk.ORDINARY;
         boolean needed = program.uses(Arg.FILE) || program.toString().matches("(?s).*(swap=file|\\ndirect\\.).*");

@@ -203,6 +203,7 @@ public final class Protocol {
                         "TAGS = " + Content.TAGS,
                         "TORN = " + Content.TORN,
                         "COPIED = " + Content.COPIED,
+                        "NOISE = " + Content.NOISE,
                         "CALL_TYPES = " + CallType.values().length,
                         "FIRST_INVISIBLE_CALL = "
                                 + Stream.of(CallType.values())

@@ -67,9 +67,12 @@ public record VmConfig(
     private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
+    /** Only the boot console prints at once. On Linux 7 a thread serves the regular one, after a program has ended. */
+    public static final String CONSOLE = "console=null keep_bootcon";
+
     /** The README lists what these hide. */
     private static final String COMMAND_LINE =
-            "console=ttyAMA0 earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
+            CONSOLE + " earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"
                     + " rootfstype=ramfs transparent_hugepage=madvise rcupdate.rcu_cpu_stall_suppress=1 max_loop=6"
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge"

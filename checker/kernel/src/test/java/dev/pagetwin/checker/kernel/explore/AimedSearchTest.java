@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The search of {@code check --linux}, on fake kernels. */
 class AimedSearchTest {
-    private static final long AMPLE = 15_000;
+    private static final long AMPLE = 16_000;
 
     private static Run aim(String patched, long budget, CallType... changed) {
         return FakeSearch.of(patched, "", changed).aim(budget, 0, 2);

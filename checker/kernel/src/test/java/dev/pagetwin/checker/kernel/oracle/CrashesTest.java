@@ -51,6 +51,49 @@ class CrashesTest {
         assertThat(find(Traces.printed(console)).detail()).isEqualTo("BUG: first\n inner+0x8/0x20");
     }
 
+    private static String dump(String message, String caller) {
+        return message + """
+                CPU: 0 UID: 0 PID: 42 Comm: init Not tainted 6.12.1 #1
+                Hardware name: demo
+                Call trace:
+                 show_stack+0x14/0x1c (C)
+                 dump_stack_lvl+0x58/0x74
+                 dump_stack+0x14/0x1c
+                 %s+0x3c/0x16c
+                 outer+0x4/0x10
+                """.formatted(caller);
+    }
+
+    @Test
+    void aStackDumpIsNamedByItsCallerUnlessItBelongsToAReport() {
+        String dump = dump("", "demo.isra.0");
+        for (String console : new String[] {dump, dump.replaceAll("(?m)^", "[    1.500000][   T42] ")}) {
+            Failure failure = find(Traces.printed(console + "later\n"));
+            assertThat(failure.title()).isEqualTo("stack dump in demo");
+            assertThat(failure.detail()).isEqualTo(console.strip());
+            assertThat(Failure.titled(failure.source(), failure.title())).matches(failure::sameAs);
+        }
+        assertThat(find(Traces.printed(dump("BUG: demo\n", "inner"))).title()).isEqualTo("BUG: demo");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            name failslab, interval 1, probability 0, space 0, times 1 | inner
+            init: page allocation failure: order:0, mode:0xcc0(GFP_KERNEL) | inner
+            percpu: allocation failed, size=8 | inner
+            init invoked oom-killer: order=0 | inner
+            GUP no longer grows the stack in init | inner
+            FAULT_FLAG_ALLOW_RETRY missing 80 | inner
+            reworded | should_fail_ex
+            reworded | warn_alloc
+            reworded | dump_header
+            """)
+    void aProvokedStackDumpIsNoFailureAndHidesNoOther(String message, String caller) {
+        String provoked = dump(message + "\n", caller);
+        assertThat(find(Traces.printed(provoked + provoked))).isNull();
+        assertThat(find(Traces.printed(provoked + dump("", "demo"))).title()).isEqualTo("stack dump in demo");
+    }
+
     @Test
     void ordinaryMessagesAreNoCrash() {
         assertThat(find(Traces.printed("Adding 64k swap\ndemo: DEBUG: on\npage dumped because: demo\n")))

@@ -76,6 +76,13 @@ class GeneratorTest {
     }
 
     @Test
+    void manyProgramsFillAPageWithNoise() {
+        assertThat(programs(KERNEL, 8, 60))
+                .filteredOn(program -> program.toString().contains("granules=256 data=201"))
+                .hasSizeGreaterThan(6);
+    }
+
+    @Test
     void theSeedDecidesThePrograms() {
         assertThat(programs(KERNEL, 3, 5).toList())
                 .isEqualTo(programs(KERNEL, 3, 5).toList())

@@ -42,6 +42,11 @@ class CReproducerTest {
     }
 
     @Test
+    void bootsWithAConsoleThatInitCanWriteTo() {
+        assertThat(CReproducer.of(KernelCexTest.CEX)).contains("console=ttyAMA0").doesNotContain("keep_bootcon");
+    }
+
+    @Test
     void saysWhatItCannotSee() {
         assertThat(source(Failure.Source.PAGE_TABLES, "wrong PTE")).contains(".blind_spot = \"user space cannot see");
         assertThat(source(Failure.Source.LEAK, "leaked things")).contains(".blind_spot = \"no counter");

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the tests of {@code src/test/c}, which give the plugin a fake guest. */
+/** Runs the tests of {@code src/test/c}, of which the plugin's get a fake guest. */
 class PluginTest {
     /** The linker drops the functions that no test reaches, with their calls of QEMU. */
     private static final String SCRIPT =
             "cc -O1 -ffunction-sections -Wl,--gc-sections -I\"$0\" -Isrc/main/c/plugin -o \"$0/test\" \"$1\" && \"$0/test\"";
 
     @ParameterizedTest
-    @ValueSource(strings = {"state", "monitor"})
+    @ValueSource(strings = {"state", "monitor", "granule"})
     void passes(String part, @TempDir Path directory) throws IOException {
         Files.writeString(directory.resolve("protocol.h"), Protocol.header());
         Subprocess.Result result = new Subprocess(

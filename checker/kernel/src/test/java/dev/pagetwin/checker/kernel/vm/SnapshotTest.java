@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
         named = "pagetwin.kernel",
         matches = "true",
         disabledReason = "downloads QEMU and boots a kernel; run with -Pkernel")
-class SnapshotTest {
+public class SnapshotTest {
     private static final String PREFIX =
             "setup pages=16 mglru=yes; mmap len=16 mte=yes; store len=16 data=1; stg len=16 tag=3;";
     private static final Program RACE = Program.parse(
@@ -49,10 +49,14 @@ class SnapshotTest {
             Program.parse("setup pages=256 limit=32 swap=one-slot; mmap len=256; store len=256 data=1");
 
     static VmConfig stock() {
+        return stock("6.12");
+    }
+
+    public static VmConfig stock(String version) {
         String directory = System.getProperty("pagetwin.kernel.cache", "");
         KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
         return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER)
-                .prepare(List.of("6.12"), null)
+                .prepare(List.of(version), null)
                 .vm();
     }
 
