@@ -107,14 +107,14 @@ static int is_racer(const struct thread *self)
 	return self == &self->process->racer;
 }
 
-/* The thread's buffer, as a page of zeros with one granule of the call's data. */
+/* The thread's buffer, as a base page of zeros with one granule of the call's data. */
 static u8 *filled_buffer(const struct thread *self)
 {
 	u64 *words = (u64 *)shared->buffers[is_racer(self)];
 
 	for (u64 i = 0; i < page_size / sizeof(*words); i++)
 		((volatile u64 *)words)[i] = 0;
-	store((u64)words + granule_offset(self->call.granule),
+	store((u64)words + granule_offset(self->call.granule) % page_size,
 	      granule_of(self->call.data, self->call.granule));
 	return (u8 *)words;
 }

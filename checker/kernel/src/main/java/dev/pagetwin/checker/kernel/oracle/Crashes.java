@@ -35,6 +35,7 @@ final class Crashes {
             // Injected failures, and the allocations that fail by them or by raised watermarks.
             "should_fail|fail_dump|, probability \\d",
             "warn_alloc|, mode:0x",
+            "kmem_cache_create.* failed with error",
             "percpu: allocation failed",
             "dump_header|invoked oom-killer",
             // The kernel accesses a page below a stack, or meets a userfault for which it cannot wait.

@@ -11,6 +11,7 @@ import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Traces;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -217,13 +218,22 @@ class CallEffectsTest {
         String writes = "vm.write mem.write file.write direct.read dma guest.store";
         String reads = "load vm.read mem.read file.read file.splice direct.write";
         Program program = Program.parse("setup; mmap map=shared; pin");
-        int data = 201;
+        int data = Content.NOISE;
         for (String name : (writes + " " + reads).split(" ")) {
             boolean stores = List.of(writes.split(" ")).contains(name);
             Program longer = then(program, name + " granule=77" + (stores ? " data=" + data++ : ""), "read");
             program = features(version).lacks(longer) == null ? longer : program;
         }
         pass(version, program);
+    }
+
+    /** The executor's buffer is a base page, and the granules of a hugetlb page lie far beyond that. */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void directIoIntoAHugetlbPageStaysWithinItsBuffer(String version) {
+        Program program = Program.parse("setup hugetlb=9 unchecked=yes; mmap; direct.read granule=255 data=7; read");
+        Content read = pass(version, program).completion(3).seen().pages().get(0).content();
+        assertThat(read.get(Content.Field.DATA, 255)).isEqualTo(7);
     }
 
     /** Access to the page below a stack gets a notice with a stack dump, except from 6.1. */

@@ -80,6 +80,7 @@ class CrashesTest {
     @CsvSource(delimiter = '|', textBlock = """
             name failslab, interval 1, probability 0, space 0, times 1 | inner
             init: page allocation failure: order:0, mode:0xcc0(GFP_KERNEL) | inner
+            __kmem_cache_create_args(demo) failed with error -12 | inner
             percpu: allocation failed, size=8 | inner
             init invoked oom-killer: order=0 | inner
             GUP no longer grows the stack in init | inner
