@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.linux.options.LinuxOptions;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.options.Pagetwin;
 import dev.pagetwin.checker.options.Terminal;
@@ -55,6 +56,12 @@ public final class Main {
         CommandLine line =
                 configured(commands.parser(root, args), root).setOut(out).setErr(err);
         try {
+            for (String argument : args) {
+                // Some commands would take it for a file.
+                if (argument.startsWith("LLVM=")) {
+                    return failed(root, line, new BadInput("arguments: " + LinuxOptions.noLlvm(argument)));
+                }
+            }
             int code = line.execute(args);
             root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             return root.unwritten().isEmpty() || code == ExitCode.BISECT_SKIP ? code : ExitCode.BAD_INPUT;

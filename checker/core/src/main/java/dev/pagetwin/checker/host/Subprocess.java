@@ -128,7 +128,7 @@ public final class Subprocess {
      * An environment variable, or null. The system property {@code pagetwin.env.NAME} takes precedence, since a test
      * cannot change the environment of its own JVM.
      */
-    static @Nullable String getenv(String name) {
+    public static @Nullable String getenv(String name) {
         return System.getProperty("pagetwin.env." + name, System.getenv(name));
     }
 

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * Invalid user input: exit code 2. Each message is one line with the location, the value found and the value expected.
  */
-public final class BadInput extends RuntimeException {
+public class BadInput extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final transient List<String> lines;

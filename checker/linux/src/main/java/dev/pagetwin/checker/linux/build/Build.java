@@ -43,6 +43,10 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
         }
     }
 
+    Path warnings() {
+        return directory.resolve("warnings");
+    }
+
     public Path config() {
         return directory.resolve("config");
     }

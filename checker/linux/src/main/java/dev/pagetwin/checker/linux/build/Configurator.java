@@ -49,7 +49,7 @@ record Configurator(Make make, ConfigRequest request) {
     /** Runs Kconfig, unless .config already is its answer to this input. */
     private Map<String, String> resolve(String rules, Collection<String> extra) throws IOException {
         String text = request.text(extra);
-        Path stamp = make.workspace().directory().resolve("configured");
+        Path stamp = make.workspace().active().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())))) {
             Path input = request.full() ? file() : make.workspace().fragment();
             StateFiles.write(input, text);

@@ -6,9 +6,7 @@ import dev.pagetwin.checker.linux.patch.Series;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
@@ -16,7 +14,7 @@ import java.util.regex.Pattern;
  * Describes and names the versions of a series.
  *
  * @param disk the user's tree as it is
- * @param builder the workspace and the versions of the tools
+ * @param builder names what else decides a kernel's files, such as the tools
  */
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
     /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
@@ -36,14 +34,16 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     private Set<String> paths() {
         Set<String> paths = new TreeSet<>(series.base().files().keySet());
         series.patches().forEach(patch -> paths.addAll(patch.after().files().keySet()));
+        paths.removeIf(Snapshot::isUnused);
         return paths;
     }
 
-    /** Names all that the build of a base may run. */
-    static String rules(Job base) throws IOException {
-        Map<String, String> files = new TreeMap<>(base.sources().files());
-        files.keySet().removeIf(ONLY_COMPILED.asMatchPredicate());
-        return Digest.of(files.toString());
+    static boolean isOnlyCompiled(String path) {
+        return ONLY_COMPILED.matcher(path).matches();
+    }
+
+    static boolean isSource(String path) {
+        return path.endsWith(".c") || path.endsWith(".S");
     }
 
     /** Names all that the build of any patch may run. Series that agree in it can share their objects. */
@@ -51,7 +51,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
         for (Series.Patch patch : series.patches()) {
             for (String path : changed(patch.after())) {
-                if (!ONLY_COMPILED.matcher(path).matches()) {
+                if (!isOnlyCompiled(path)) {
                     parts.add(Digest.of(
                             path, Snapshot.read(tree, patch.after(), path).toString()));
                 }
@@ -62,9 +62,13 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
 
     /** The files in which a version differs from the base. */
     Set<String> changed(Overlay version) throws IOException {
+        return changed(series.base(), version);
+    }
+
+    Set<String> changed(Overlay from, Overlay version) throws IOException {
         Set<String> changed = new TreeSet<>();
         for (String path : paths()) {
-            if (!Snapshot.read(tree, version, path).equals(Snapshot.read(tree, series.base(), path))) {
+            if (!Snapshot.read(tree, version, path).equals(Snapshot.read(tree, from, path))) {
                 changed.add(path);
             }
         }

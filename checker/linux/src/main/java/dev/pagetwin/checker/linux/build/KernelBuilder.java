@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
@@ -10,6 +11,7 @@ import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,14 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Builds arm64 kernels from a tree without modifying it.
  *
  * <p>Kernels are cached by the content of their sources, the config and the compiler. All trees of one release share a
- * workspace for each config, so only files that differ are compiled again.
+ * workspace, so only what depends on a difference is compiled again. No kernel is evicted until its builder is closed.
  */
-public final class KernelBuilder {
+public final class KernelBuilder implements AutoCloseable {
     private final Path tree;
     private final ConfigRequest config;
     private final BuildCache cache;
     private final Toolchain tools;
     private final BuildProgress progress;
+    private final long cacheLimit = BuildCache.limit(Subprocess.getenv(BuildCache.LIMIT));
     private @Nullable SeriesBuilds last;
 
     /**
@@ -63,11 +66,25 @@ public final class KernelBuilder {
     /**
      * Builds {@code version}, which is the series' base or the kernel after one of its patches.
      *
+     * @throws CompileError if the sources give no kernel
      * @throws BadInput if the tree, the config or the host's tools give no kernel
      * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
      */
     public Build build(Series series, Overlay version) {
         return guarded(() -> builds(series).build(version));
+    }
+
+    /** The compiler warnings that the kernel after the last patch has, and the base has not. */
+    public List<Warning> newWarnings(Series series, Build base, Build patched) {
+        return guarded(() -> builds(series).tests().newWarnings(base, patched));
+    }
+
+    /**
+     * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they
+     * are not all C or assembly, on those that later patches change. One file that includes a header stands for it.
+     */
+    public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
+        return guarded(() -> builds(series).tests().middlePatches(base, patched));
     }
 
     /** The tree is read once for each series. */
@@ -105,8 +122,13 @@ public final class KernelBuilder {
         }
     }
 
-    /** Whether {@link #build} failed on the sources, and not for a wrong option or a missing tool. */
-    public static boolean isCompileError(BadInput error) {
-        return error.lines().get(0).startsWith(Make.FAILED + ";");
+    /** Brings the cache within its limit, at the cost of others than this builder's kernels and workspace. */
+    @Override
+    public void close() {
+        try (cache) {
+            cache.trim(cacheLimit);
+        } catch (IOException | UncheckedIOException e) {
+            // That must not cost the user a verdict. The next run tries again.
+        }
     }
 }

@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.cex.Resource;
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.vm.Layout;
-import dev.pagetwin.checker.stop.Unsupported;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,9 +19,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects.
@@ -31,10 +28,9 @@ import java.util.stream.Collectors;
  * @param strict the C files that get no precompiled header
  */
 record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
-    static final String FAILED = "the kernel does not build";
     static final String IMAGE = "arch/arm64/boot/Image";
 
-    private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h");
+    private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
             "KCFLAGS=" + Toolchain.FLAGS + " -DPAGETWIN_FLAGS_END",
@@ -47,21 +43,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Ends the process group when stdin closes, which happens even if the JVM is killed. */
     private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
 
-    private static final Pattern COMPILED = Pattern.compile("(?m)^  (CC|AS) +\\S+\\.o$");
-    private static final Pattern WORKED = Pattern.compile("(?m)^  (?:HOST)?CC +(\\S+)$");
-    private static final Pattern CHATTER = Pattern.compile(
-            "  [A-Z][A-Z0-9_]+ +\\S+|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)|#.*|");
-    private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
-
-    /** A compiler's own status, unlike that of a skipped file or of a make further down. */
-    private static final Pattern COMPILE_ERROR = Pattern.compile("(?m)] Error 1$");
-
-    /** What no source file is to blame for. gcc quotes source lines behind a bar. */
-    private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: |(?![ \\d]*\\|).*("
-            + ": (No space left on device|Disk quota exceeded|Cannot allocate memory|internal compiler error"
-            + "|error while loading shared libraries|Killed signal)|out of memory allocating|] Killed$)).*");
-
-    private static final int ERROR_LINES = 40;
+    /** The status with which sub-make asks for a whole make. */
+    private static final int NOT_RECORDED = 97;
 
     /** Our part in what a build produces. */
     static String recipe() {
@@ -73,55 +56,89 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     void configure(String target, Path request) throws IOException {
-        require(run(List.of(), List.of("KCONFIG_ALLCONFIG=" + request, target), log -> progress.phase("configuring")));
+        require(run(List.of(), make("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
-    /** Builds the host's tools and the generated headers, and those of these source files that the config selects. */
-    void only(Set<String> sources) throws IOException {
-        // A file named as make's goal would be compiled even if the config leaves it out. So make visits them all.
-        run(
-                List.of("PAGETWIN_ONLY=" + String.join(" ", sources)),
-                List.of("-k", sources.isEmpty() ? "prepare" : "Image"),
-                log -> progress.phase("compiling the changed files"));
-        require(!COMPILE_ERROR.matcher(log()).find());
+    /** Builds the host's tools and the generated headers. */
+    void prepare() throws IOException {
+        require(run(List.of(), make("prepare"), "generating headers"));
     }
 
-    /** Returns the number of files compiled. */
-    int image() throws IOException {
-        long start = System.nanoTime();
-        require(run(
-                List.of(),
-                List.of("Image"),
-                log -> progress.at(
-                        log.contains(" vmlinux.a\n") ? "linking" : "compiling",
-                        WORKED.matcher(log)
-                                .results()
-                                .mapToInt(line -> BuildProgress.work(String.valueOf(line.group(1))))
-                                .sum(),
-                        (System.nanoTime() - start) / 1e9)));
+    /** Compiles those of these files that the config selects, and links the kernel if no other is out of date. */
+    MakeOutput only(Set<String> sources) throws IOException {
+        return walk(List.of(selecting(sources)), "compiling the changed files");
+    }
+
+    private static String selecting(Set<String> sources) {
+        return "PAGETWIN_ONLY=" + String.join(" ", sources);
+    }
+
+    /** A file named as make's goal would be compiled even if the config leaves it out. So make visits them all. */
+    private MakeOutput walk(List<String> environment, String phase) throws IOException {
+        Directories.delete(steps());
+        return require(run(environment, make("-k", "Image"), phase));
+    }
+
+    /**
+     * Runs the compiler's front end on those of the strict files that the config selects, and returns their number.
+     *
+     * @param sameRules whether the Makefiles and the config are those of the last make
+     */
+    int parse(boolean sameRules, String phase) throws IOException {
+        List<String> environment = List.of(selecting(strict), "PAGETWIN_SYNTAX=1");
+        MakeOutput quick = sameRules ? run(environment, recorded("--visit", strict), phase) : null;
+        // The shortcut generates no header, so only a whole make can confirm an error.
+        MakeOutput output = quick == null || quick.hasError() ? walk(environment, phase) : quick;
+        return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
+    }
+
+    /** As {@link #image}, if nothing but the text of these C files has changed since the last Image was made. */
+    int relink(Set<String> edited) throws IOException {
+        MakeOutput output = run(List.of(), recorded("--relink", edited), "compiling the changed files");
+        return output.status() == NOT_RECORDED ? image(edited) : require(output).started().size();
+    }
+
+    /**
+     * Returns the number of files compiled. The first pass shows an error in {@code first} within seconds, and lists
+     * the other files that are out of date, from which the time left is estimated.
+     */
+    int image(Set<String> first) throws IOException {
+        MakeOutput output = only(first);
+        List<String> left = output.endedWith(MakeOutput.SKIPPED);
+        int compiled = output.started().size() - left.size();
+        if (output.status() != 0) {
+            Consumer<List<String>> estimate = progress.compiling(workspace.source(), left);
+            output = require(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+            compiled += output.started().size();
+        }
         for (String product : List.of(IMAGE, "vmlinux")) {
-            if (!Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new BadInput(FAILED + "; make left no " + product + ", full output in " + workspace.log());
+            if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
+                throw new CompileError("; make left no " + product, keep(output), List.of(), Set.of());
             }
         }
-        return (int) COMPILED.matcher(log()).results().count();
+        return compiled;
     }
 
     /** For a kernel that was just built: the text of its {@link Layout}. */
-    String layout() {
+    String layout() throws IOException {
+        Files.createDirectories(steps());
         List<String> command = List.of(
                 "bash",
                 "-c",
                 resource("layout"),
                 "layout",
                 resource("layout.c"),
-                workspace.source().toString());
-        return new Subprocess(tools.sandbox()
+                workspace.source().toString(),
+                steps().resolve("layout").toString());
+        String layout = new Subprocess(tools.sandbox()
                         .reading(workspace.source(), workspace.objects(), wrapper())
+                        .writing(steps())
                         .wrap(command))
                 .in(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10))
                 .out();
+        workspace.sanitize();
+        return layout;
     }
 
     /** Our part in that. A change needs no new objects. */
@@ -129,18 +146,28 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return resource("layout") + resource("layout.c");
     }
 
-    private String log() throws IOException {
-        return StateFiles.read(workspace.log());
+    /** What holds until the next whole make. */
+    private Path steps() {
+        return workspace.objects().resolve(".steps");
     }
 
-    /** Returns whether make succeeded. */
-    private boolean run(List<String> environment, List<String> arguments, Consumer<String> watcher) throws IOException {
-        installWrapper();
+    private MakeOutput output(int status) throws IOException {
+        return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
+    }
+
+    private MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
+        return run(environment, program, soFar -> progress.phase(phase));
+    }
+
+    private MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher)
+            throws IOException {
+        installWrappers();
+        Files.createDirectories(steps());
         // Sources and config are fixed during one make, so a header that lives no longer cannot be stale.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
         OutputStream log = Files.newOutputStream(workspace.log());
-        Process process = new ProcessBuilder(command(environment, arguments))
+        Process process = new ProcessBuilder(command(environment, program))
                 .directory(workspace.source().toFile())
                 .redirectErrorStream(true)
                 .start();
@@ -149,7 +176,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         try {
             for (int poll = 0; process.isAlive(); poll++) {
                 if (poll % 10 == 0) {
-                    watcher.accept(log());
+                    watcher.accept(output(0));
                 }
                 progress.checkStop();
                 BuildProgress.pause();
@@ -168,7 +195,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
         workspace.sanitize();
         Directories.delete(workspace.precompiled());
-        return process.exitValue() == 0;
+        // Ctrl-C also ends make; that is no error in the sources.
+        progress.checkStop();
+        return output(process.exitValue());
     }
 
     private static void start(Runnable work) {
@@ -184,29 +213,45 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
     }
 
-    private void installWrapper() throws IOException {
+    private void installWrappers() throws IOException {
         for (String name : RESOURCES) {
             Path file = workspace.directory().resolve(name);
             if (!StateFiles.read(file).equals(resource(name))) {
                 StateFiles.write(file, resource(name));
             }
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
-        Files.setPosixFilePermissions(wrapper(), PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     private Path wrapper() {
         return workspace.directory().resolve("cached-headers");
     }
 
-    private List<String> command(List<String> environment, List<String> arguments) {
+    private Path subMake() {
+        return workspace.directory().resolve("sub-make");
+    }
+
+    private List<String> make(String... arguments) {
+        List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
+        make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
+        make.addAll(List.of("CROSS_COMPILE=" + tools.prefix(), "CC=" + wrapper() + " " + tools.prefix() + "gcc"));
+        make.addAll(VARIABLES);
+        make.addAll(List.of(arguments));
+        return make;
+    }
+
+    private List<String> recorded(String mode, Set<String> files) {
+        Stream<String> program = Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
+        return Stream.concat(program, files.stream()).toList();
+    }
+
+    private List<String> command(List<String> environment, List<String> program) {
         List<String> command = new ArrayList<>(environment);
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
+        command.add("PAGETWIN_STEPS=" + steps());
         command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
-        command.addAll(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory", "O=" + workspace.objects()));
-        command.addAll(List.of("CROSS_COMPILE=" + tools.prefix(), "CC=" + wrapper() + " " + tools.prefix() + "gcc"));
-        command.addAll(VARIABLES);
-        command.addAll(arguments);
+        command.addAll(program);
         return tools.sandbox()
                 .reading(workspace.source(), workspace.fragment())
                 .reading(RESOURCES.stream().map(workspace.directory()::resolve).toArray(Path[]::new))
@@ -214,29 +259,17 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 .wrap(command);
     }
 
-    private void require(boolean succeeded) throws IOException {
-        if (!succeeded) {
-            throw failure(workspace.log());
+    private MakeOutput require(MakeOutput output) throws IOException {
+        if (output.hasError()) {
+            throw output.failure(keep(output));
         }
+        return output;
     }
 
-    private RuntimeException failure(Path log) throws IOException {
-        String text = log().replace(workspace.source() + "/", "");
-        Matcher host = HOST_ERROR.matcher(text);
-        if (host.find()) {
-            return new Unsupported("INCONCLUSIVE: the build failed on this machine, and not on the sources: "
-                    + Output.oneLine(host.group()) + "; full output in " + log);
-        }
-        Matcher tool = MISSING_TOOL.matcher(text);
-        String reason = tool.find() ? " without " + tool.group(1) + ", which is not installed" : "";
-        List<String> output =
-                text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
-        // Warnings must not push the first error out.
-        long before =
-                output.stream().takeWhile(line -> !line.contains("error: ")).count();
-        long skipped = Math.max(0, Math.min(before - ERROR_LINES / 4, output.size() - ERROR_LINES));
-        List<String> lines = new ArrayList<>(List.of(FAILED + reason + "; full output in " + log));
-        output.stream().skip(skipped).limit(ERROR_LINES).forEach(lines::add);
-        return new BadInput(lines);
+    /** Saves a log under a name that no other output gets. */
+    private Path keep(MakeOutput output) throws IOException {
+        Path log = workspace.cache().use(BuildCache.Kind.LOGS, Digest.of(output.text())).resolve("make.log");
+        StateFiles.write(log, output.text());
+        return log;
     }
 }

@@ -5,28 +5,33 @@ import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Jobs.Job;
+import dev.pagetwin.checker.linux.build.ObjectSet.State;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.target.BadInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The versions of one series, in the workspace that they share.
  *
- * <p>Makefiles, scripts and host programs run during a build. So objects are used again only by a version that would
- * run the same ones, and a series starts from a copy of the base's.
+ * <p>Makefiles, scripts and host programs run during a build. So a series starts from a copy of the base's objects, and
+ * its own are used again only by a series that would run the same ones.
  */
 final class SeriesBuilds {
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
+
+    /** So many edited files can be compiled without an estimate of the time. */
+    private static final int FEW_FILES = 30;
 
     private final BuildCache cache;
     private final Toolchain tools;
@@ -37,7 +42,20 @@ final class SeriesBuilds {
     private final Job base;
     private final String lineage;
 
-    private record Configured(Make make, List<String> notes) {}
+    /** A digest of what decides the objects, besides the sources and the config. */
+    private final String builder;
+
+    private final Set<String> editedInBase = new TreeSet<>();
+    private @Nullable Toolchain hostTools;
+    private @Nullable CompileError brokenBase;
+
+    /**
+     * A version in the workspace.
+     *
+     * @param edited the files that have changed since its objects were last used
+     * @param sameRules whether the config is as it was then, and no file is gone
+     */
+    record Configured(Make make, List<String> notes, Set<String> edited, boolean sameRules) {}
 
     SeriesBuilds(
             Path tree, Series series, ConfigRequest config, BuildCache cache, Toolchain tools, BuildProgress progress)
@@ -47,22 +65,21 @@ final class SeriesBuilds {
         this.progress = progress;
         this.series = series;
         String release = release(tree, series.base());
-        workspace = new Workspace(cache.workspaces()
-                .resolve(release + "-" + Digest.of(config.user() + " " + config.debug(), Make.recipe())));
+        workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches("[\\p{L}\\w/.+@~-]+")) {
             throw new BadInput(cache.root()
                     + ": found a space or special character, expected a path that kbuild accepts; use --cache");
         }
-        progress.expect(Files.exists(workspace.objects().resolve("vmlinux")) ? 0 : expectedWork(config));
         progress.phase("reading the tree");
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
-        // With the workspace's name in each key, its lock also guards the kernels' directories.
-        String builder = Directories.name(workspace.directory())
-                + tools.run(empty, "gcc", "--version").out()
-                + tools.run(empty, "ld", "--version").out()
-                + Make.layoutRecipe();
-        Snapshot disk = new Snapshot(tree, Overlay.NONE, cache.indexes().resolve(Digest.of(tree.toString())), progress);
-        jobs = new Jobs(tree, disk, release, series, config, builder);
+        builder = Digest.of(
+                Make.recipe(),
+                tools.prefix(),
+                tools.run(empty, "gcc", "--version").out(),
+                tools.run(empty, "ld", "--version").out());
+        Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
+        // Two requests can give one config, and differ in their notes or errors.
+        jobs = new Jobs(tree, disk, release, series, config, builder + Make.layoutRecipe() + config.user());
         base = jobs.of(series.base(), "");
         lineage = jobs.lineage(base);
     }
@@ -84,26 +101,36 @@ final class SeriesBuilds {
         return release;
     }
 
-    /** A rough guess for the first estimate: two files for each option of a full config. */
-    private static int expectedWork(ConfigRequest config) {
-        return Math.max(
-                BuildProgress.TYPICAL_WORK,
-                2 * Collections.frequency(config.user().values(), "y"));
+    CompileTests tests() {
+        return new CompileTests(this, jobs, cache);
     }
 
-    private Job job(Overlay version) throws IOException {
+    Job job(Overlay version) throws IOException {
         return version.equals(series.base()) ? base : jobs.of(version, lineage);
     }
 
-    private Path kernel(Job job) {
-        return cache.kernels().resolve(jobs.release() + "-" + job.key());
+    /** The lock of its release's workspace also guards this directory. */
+    private Path kernel(Job job) throws IOException {
+        return cache.use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
     }
 
-    /** Does the work under the workspace's lock, unless the job's kernel is cached by then. */
-    private void unlessCached(Job job, Directories.Work work) throws IOException {
-        while (!Checksums.intact(kernel(job))
+    private String baseRequest() {
+        return base.config().text(base.added());
+    }
+
+    private ObjectSet baseObjects() {
+        return workspace.base(builder, baseRequest());
+    }
+
+    private boolean hasBaseObjects() throws IOException {
+        return baseObjects().get(State.BUILT).equals(base.key());
+    }
+
+    /** Does the work under the workspace's lock, unless its result is cached by then. */
+    private void unless(BooleanSupplier cached, Directories.Work work) throws IOException {
+        while (!cached.getAsBoolean()
                 && !cache.tryLocked(workspace.directory(), locked -> {
-                    if (!Checksums.intact(kernel(job))) {
+                    if (!cached.getAsBoolean()) {
                         work.fill(locked);
                     }
                 })) {
@@ -112,45 +139,48 @@ final class SeriesBuilds {
         }
     }
 
+    /** Likewise, on a new copy of the base's objects. */
+    void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
+        unless(cached, locked -> {
+            hostTools();
+            workspace.useScratch(baseObjects());
+            work.fill(locked);
+        });
+    }
+
     /** The options that the changed code needs on top of this config. */
     List<String> neededOptions() throws IOException {
         Job patched = job(series.patched());
         NeededOptions needed = new NeededOptions(jobs.tree(), series, patched.config(), patched.added());
-        Path answer = workspace.directory().resolve("needed").resolve(Digest.of(lineage, needed.key()));
+        Path answer = cache.result(Digest.of(lineage, needed.key()));
         Directories.Work choose = locked -> {
-            if (!workspace.hasBuilt(base.key())) {
-                configure(base);
-            }
-            Configurator configurator = new Configurator(configure(patched).make(), patched.config());
+            Configurator configurator = new Configurator(configure(patched, Set.of()).make(), patched.config());
             StateFiles.write(answer, String.join("\n", configurator.choose(patched.sources().files(), needed)));
         };
         try {
-            while (needed.possible() && !Files.exists(answer) && !cache.tryLocked(workspace.directory(), choose)) {
-                progress.phase("waiting for another build");
-                BuildProgress.pause();
-            }
+            inScratch(() -> !needed.possible() || Files.exists(answer), choose);
         } catch (BadInput reportedByTheBuild) {
             progress.checkStop();
         }
         return StateFiles.read(answer).lines().toList();
     }
 
+    /** Only needed while the base is still to be built: the build of a series begins with its files anyway. */
     void compileChanged() throws IOException {
-        Job patched = job(series.patched());
-        Set<String> changed = jobs.changed(series.patched());
-        Set<String> sources = new TreeSet<>(changed);
-        sources.removeIf(path -> !path.matches(".*\\.[cS]"));
-        unlessCached(patched, locked -> {
-            boolean cold = !workspace.hasBuilt(base.key());
-            // Otherwise the build itself compiles nothing else, or must compile unchanged files to find an error.
-            boolean useful = cold || !sources.isEmpty() && !sources.equals(changed);
-            if (patched == base || !useful || cold && !compilesInBase(Set.of())) {
+        Set<String> sources = jobs.changed(series.patched());
+        sources.removeIf(path -> !Jobs.isSource(path));
+        if (series.patched().equals(series.base()) || hasBaseObjects()) {
+            return;
+        }
+        Path kernel = kernel(job(series.patched()));
+        unless(() -> Checksums.intact(kernel), locked -> {
+            if (!compilesInBase(Set.of())) {
                 return;
             }
             try {
-                configure(patched).make().only(sources);
+                compileOnly(series.patched(), sources);
             } catch (BadInput e) {
-                if (!cold || compilesInBase(sources)) {
+                if (compilesInBase(sources)) {
                     throw e;
                 }
             }
@@ -159,10 +189,21 @@ final class SeriesBuilds {
 
     private boolean compilesInBase(Set<String> sources) throws IOException {
         try {
-            configure(base).make().only(sources);
+            compileOnly(series.base(), sources);
             return true;
         } catch (BadInput reportedByTheBuild) {
             return false;
+        }
+    }
+
+    private void compileOnly(Overlay version, Set<String> sources) throws IOException {
+        useObjects(version);
+        Job job = job(version);
+        Make make = configure(job, job.strict()).make();
+        if (sources.isEmpty()) {
+            make.prepare();
+        } else {
+            make.only(sources);
         }
     }
 
@@ -170,10 +211,11 @@ final class SeriesBuilds {
         Job job = job(version);
         Path kernel = kernel(job);
         AtomicInteger compiled = new AtomicInteger();
-        unlessCached(job, locked -> {
-            if (job != base && !workspace.hasBuilt(base.key())) {
+        unless(() -> Checksums.intact(kernel), locked -> {
+            if (job != base && brokenBase == null && !hasBaseObjects()) {
                 catchUp();
             }
+            useObjects(version);
             compiled.set(compile(job));
         });
         return new Build(
@@ -187,48 +229,96 @@ final class SeriesBuilds {
     /** The workspace has the objects of another base, or of one that does not build. */
     private void catchUp() throws IOException {
         try {
+            useObjects(series.base());
             compile(base);
         } catch (BadInput theSeriesMayFixIt) {
             progress.checkStop();
         }
     }
 
-    /** Puts a version's sources, objects and config into the workspace. */
-    private Configured configure(Job job) throws IOException {
-        Toolchain all = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
+    private void useObjects(Overlay version) throws IOException {
+        progress.phase("copying objects");
+        if (version.equals(series.base())) {
+            workspace.useBase(builder, baseRequest());
+        } else {
+            workspace.useSeries(baseObjects(), lineage, jobs.changed(version));
+        }
+    }
+
+    private Toolchain hostTools() {
+        Toolchain all = hostTools;
+        if (all == null) {
+            all = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
+            hostTools = all;
+        }
+        return all;
+    }
+
+    /** Puts a version's sources and config into the workspace, for the objects that are in use. */
+    Configured configure(Job job, Set<String> strict) throws IOException {
+        Make make = new Make(workspace, hostTools(), strict, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
         progress.phase("copying sources");
+        Set<String> edited = workspace.sync(job.sources(), strict, progress);
         if (job == base) {
-            workspace.useBaseObjects(Jobs.rules(base));
-        } else {
-            workspace.useSeriesObjects(lineage, base.sources(), base.key(), progress);
+            cache.resized(workspace.directory());
+            editedInBase.addAll(edited);
         }
-        progress.expect(
-                workspace.outdated(workspace.sync(job.sources(), job.strict(), progress), expectedWork(job.config())));
-        Make make = new Make(workspace, all, job.strict(), progress);
-        return new Configured(
-                make,
-                new Configurator(make, job.config()).configure(job.sources().files(), job.added()));
+        Path config = workspace.objects().resolve(".config");
+        String before = StateFiles.read(config);
+        List<String> notes = new Configurator(make, job.config()).configure(job.sources().files(), job.added());
+        boolean same = before.equals(StateFiles.read(config)) && job.sources().files().keySet().containsAll(edited);
+        return new Configured(make, notes, edited, same);
     }
 
     private int compile(Job job) throws IOException {
-        Configured configured = configure(job);
-        int compiled = configured.make().image();
-        if (job == base) {
-            workspace.built(base.key());
+        try {
+            boolean complete = !workspace.active().get(State.BUILT).isEmpty();
+            Configured version = configure(job, job.strict());
+            Set<String> edited = version.edited();
+            boolean relink = complete
+                    && version.sameRules()
+                    && edited.size() <= FEW_FILES
+                    && edited.stream().allMatch(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+            int compiled = relink ? version.make().relink(edited) : version.make().image(suspects(job));
+            workspace.active().set(State.BUILT, job.key());
+            // Another run may be booting it.
+            if (!Checksums.intact(kernel(job))) {
+                Directories.whole(kernel(job), directory -> keep(job, version, directory));
+            }
+            return compiled;
+        } catch (CompileError e) {
+            if (job == base) {
+                brokenBase = e;
+                progress.announce("without the series, " + e.lines().get(0));
+            }
+            throw e;
         }
-        // Another run may be booting it.
-        if (!Checksums.intact(kernel(job))) {
-            Directories.whole(kernel(job), directory -> keep(job, configured, directory));
+    }
+
+    private boolean hasObject(String path) {
+        return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(path.replaceFirst(".$", "o")));
+    }
+
+    /** The files that are most likely not to compile. */
+    private Set<String> suspects(Job job) {
+        Set<String> suspects = new TreeSet<>(job.strict());
+        CompileError broken = brokenBase;
+        if (broken != null) {
+            suspects.addAll(broken.sources());
+        } else if (job == base) {
+            editedInBase.stream().filter(this::hasObject).limit(FEW_FILES).forEach(suspects::add);
         }
-        return compiled;
+        return suspects;
     }
 
     private void keep(Job job, Configured configured, Path directory) throws IOException {
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
         Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
         Files.copy(workspace.objects().resolve(".config"), directory.resolve("config"));
-        Files.write(directory.resolve("inputs"), workspace.inputs(tools));
+        List<String> targets = workspace.targets(tools);
+        Files.write(directory.resolve("inputs"), workspace.inputs(targets));
+        Files.write(directory.resolve("warnings"), workspace.warnings(targets));
         Files.write(directory.resolve("notes"), configured.notes());
         Files.writeString(directory.resolve("layout"), configured.make().layout());
         Files.writeString(directory.resolve("source-root"), workspace.source().toString());

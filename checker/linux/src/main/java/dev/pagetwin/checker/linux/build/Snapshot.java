@@ -52,24 +52,38 @@ final class Snapshot {
     private final Path index;
     private final BuildProgress progress;
     private final String listing;
+    private final String listingDigest;
+    private final @Nullable Snapshot disk;
     private @Nullable SortedMap<String, String> files;
 
     /** {@code index} is a directory that remembers this tree's digests between runs. */
-    Snapshot(Path tree, Overlay overlay, Path index, BuildProgress progress) throws IOException {
-        this(tree, overlay, index, progress, list(tree, index));
-    }
-
-    private Snapshot(Path tree, Overlay overlay, Path index, BuildProgress progress, String listing) {
+    Snapshot(Path tree, Path index, BuildProgress progress) throws IOException {
         this.tree = tree;
-        this.overlay = overlay;
+        this.overlay = Overlay.NONE;
         this.index = index;
         this.progress = progress;
-        this.listing = listing;
+        this.listing = list(tree, index);
+        this.listingDigest = Digest.of(listing);
+        this.disk = null;
+    }
+
+    private Snapshot(Snapshot disk, Overlay overlay) {
+        this.tree = disk.tree;
+        this.overlay = overlay;
+        this.index = disk.index;
+        this.progress = disk.progress;
+        this.listing = disk.listing;
+        this.listingDigest = disk.listingDigest;
+        this.disk = disk;
+    }
+
+    static boolean isUnused(String path) {
+        return UNUSED.matcher(path).matches();
     }
 
     /** Another version, of the tree as it was at the same moment. */
     Snapshot with(Overlay other) {
-        return new Snapshot(tree, other, index, progress, listing);
+        return new Snapshot(disk == null ? this : disk, other);
     }
 
     /** Lists a stamp and a path for each file. The stamp holds the ctime, which every edit changes. */
@@ -119,7 +133,7 @@ final class Snapshot {
 
     /** Equal for equal sources, wherever they are. */
     String digest() throws IOException {
-        Path memo = index.resolve(Digest.of(listing, overlay.toString()));
+        Path memo = index.resolve(Digest.of(listingDigest, overlay.toString()));
         String digest = StateFiles.read(memo);
         if (digest.isEmpty()) {
             digest = Digest.of(files().toString());
@@ -133,9 +147,9 @@ final class Snapshot {
         if (files != null) {
             return files;
         }
-        SortedMap<String, String> all = filesOnDisk();
+        SortedMap<String, String> all = disk == null ? filesOnDisk() : new TreeMap<>(disk.files());
         overlay.files().forEach((path, entry) -> {
-            if (entry.kind() == Overlay.Kind.DELETED) {
+            if (entry.kind() == Overlay.Kind.DELETED || isUnused(path)) {
                 all.remove(path);
             } else {
                 all.put(path, digest(entry));
@@ -149,7 +163,7 @@ final class Snapshot {
         Map<String, String> stamps = new LinkedHashMap<>();
         String[] fields = listing.split("\0");
         for (int i = 0; i + 1 < fields.length; i += 2) {
-            if (!UNUSED.matcher(fields[i + 1]).matches()) {
+            if (!isUnused(fields[i + 1])) {
                 stamps.put(fields[i + 1], fields[i]);
             }
         }

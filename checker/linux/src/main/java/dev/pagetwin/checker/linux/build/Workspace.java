@@ -2,10 +2,12 @@ package dev.pagetwin.checker.linux.build;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
+import dev.pagetwin.checker.linux.build.ObjectSet.State;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.target.BadInput;
 import java.io.IOException;
@@ -14,29 +16,36 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * A private copy of the sources with its object directory. The caller holds its lock.
+ * A private copy of the sources, with sets of objects that take turns in one object directory. The caller holds its
+ * lock.
  *
- * <p>A build can run any command, and so can leave anything among its objects. While a series is built, the objects of
- * the base are set aside where it cannot see them, and it works on a copy.
+ * <p>The base is trusted: it has a set for each config, and kbuild decides what another base makes out of date. A
+ * series can run any command, so it works on a copy, and cannot see the other sets.
  */
-record Workspace(Path directory) {
+record Workspace(BuildCache cache, Path directory) {
     /** These objects reach the kernel through a link step of their own. */
     private static final Pattern LINKED_APART = Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|version-timestamp");
 
-    /** So many changed headers reach nearly every object. */
-    private static final int MANY_HEADERS = 50;
+    private static final Pattern RECORD = Pattern.compile("\\..+\\.(o|s|lds)\\.cmd");
+    private static final int MOST_CONFIGS = 4;
 
-    private static final FileTime LONG_AGO = FileTime.from(Instant.parse("2000-01-01T00:00:00Z"));
+    /** The time of the sources in a new set, in microseconds. It is the same for all, so that switching is cheap. */
+    private static final long LONG_AGO = 1_000_000_000_000_000L;
 
     Path source() {
         return directory.resolve("source");
@@ -56,62 +65,99 @@ record Workspace(Path directory) {
 
     /** The output of the last make. */
     Path log() {
-        return directory.resolve(Files.exists(baseObjects()) ? "series.log" : "base.log");
+        return directory.resolve("make.log");
     }
 
-    private Path baseObjects() {
-        return directory.resolve("base-objects");
+    private ObjectSet set(String name) {
+        return new ObjectSet(directory.resolve("sets").resolve(name));
     }
 
-    private boolean stamped(String name, String value) throws IOException {
-        return StateFiles.read(directory.resolve(name)).equals(value);
+    /** The set of a base. {@code builder} is a digest of the tools, and {@code request} the input of Kconfig. */
+    ObjectSet base(String builder, String request) {
+        return set("base-" + builder + "-" + Digest.of(request));
     }
 
-    private void stamp(String name, String value) throws IOException {
-        StateFiles.write(directory.resolve(name), value);
+    /** The set that is in {@link #objects}. */
+    ObjectSet active() throws IOException {
+        return set(StateFiles.read(directory.resolve("active")));
     }
 
-    /** Whether all objects of the base with this key are here. */
-    boolean hasBuilt(String base) throws IOException {
-        return stamped("base", base);
+    /** Switches to the objects of a base. A new config starts from a copy of the most similar one. */
+    void useBase(String builder, String request) throws IOException {
+        park();
+        set("series").set(State.LINEAGE, "");
+        ObjectSet own = base(builder, request);
+        List<Path> others = Directories.directories(directory.resolve("sets")).stream()
+                .filter(one -> Directories.name(one).startsWith("base-"))
+                .sorted(Comparator.comparingLong((Path one) -> -one.toFile().lastModified()))
+                .toList();
+        if (!Files.exists(own.directory())) {
+            ObjectSet nearest = own;
+            long least = Long.MAX_VALUE;
+            for (Path other : others) {
+                long distance = distance(request, new ObjectSet(other).get(State.REQUEST));
+                if (Directories.name(other).contains(builder) && distance < least) {
+                    nearest = new ObjectSet(other);
+                    least = distance;
+                }
+            }
+            copy(nearest, own);
+            for (int i = MOST_CONFIGS - 1; i < others.size(); i++) {
+                cache.discard(others.get(i));
+            }
+        }
+        own.set(State.REQUEST, request);
+        activate(own);
     }
 
-    void built(String base) throws IOException {
-        stamp("base", base);
+    /** The number of lines that only one of the texts has. */
+    private static long distance(String one, String other) {
+        return 2 * (one + other).lines().distinct().count() - (one + other).lines().count();
     }
 
-    /** Switches to the objects of the base. They are dropped if other build rules made them. */
-    void useBaseObjects(String rules) throws IOException {
-        stamp("base", "");
-        stamp("lineage", "");
+    /**
+     * Switches to the objects of a series. Those of the last one serve if it has this lineage, unless it changed only
+     * other files: the base has their objects ready.
+     */
+    void useSeries(ObjectSet base, String lineage, Set<String> changed) throws IOException {
+        park();
+        ObjectSet series = set("series");
+        if (!series.get(State.LINEAGE).equals(lineage) || series.get(State.CHANGED).lines().noneMatch(changed::contains)) {
+            copy(base, series);
+            series.set(State.LINEAGE, lineage);
+        }
+        series.set(State.CHANGED, String.join("\n", changed));
+        activate(series);
+    }
+
+    /** Switches to a new copy of the base's objects, from which no kernel will be taken. */
+    void useScratch(ObjectSet base) throws IOException {
+        park();
+        copy(base, set("scratch"));
+        activate(set("scratch"));
+    }
+
+    private void park() throws IOException {
+        // The last build may have been killed.
         sanitize();
-        if (Files.exists(baseObjects())) {
-            Directories.delete(objects());
-            Files.move(baseObjects(), objects());
-        }
-        if (!stamped("rules", rules)) {
-            Directories.delete(objects());
-            stamp("rules", rules);
+        if (Files.exists(objects())) {
+            Files.move(objects(), active().objects());
         }
     }
 
-    /** Switches to the objects of a series: those of the last one if it has this lineage, else a copy of the base's. */
-    void useSeriesObjects(String lineage, Snapshot base, String baseKey, BuildProgress progress) throws IOException {
-        sanitize();
-        if (stamped("lineage", lineage)) {
-            return;
+    private void activate(ObjectSet set) throws IOException {
+        StateFiles.write(directory.resolve("active"), Directories.name(set.directory()));
+        Files.move(Files.createDirectories(set.objects()), objects());
+    }
+
+    private void copy(ObjectSet from, ObjectSet to) throws IOException {
+        if (!Files.exists(to.objects())) {
+            cache.resized(directory);
         }
-        stamp("lineage", "");
-        if (!Files.exists(baseObjects())) {
-            Files.move(objects(), baseObjects());
+        cache.discard(to.directory());
+        if (Files.exists(from.directory())) {
+            shell("rm -rf copy; cp -aT --reflink=auto " + from.directory() + " copy; mv -T copy " + to.directory());
         }
-        Directories.delete(objects());
-        if (hasBuilt(baseKey)) {
-            // What the last series had changed is put back. The objects of the base are not out of date for that.
-            sync(base, Set.of(), true, progress);
-        }
-        shell("cp -aT base-objects objects");
-        stamp("lineage", lineage);
     }
 
     /**
@@ -131,32 +177,51 @@ record Workspace(Path directory) {
     }
 
     /**
-     * Rewrites the files that differ, and returns their paths. Copies, since hard links would let the user's edits into
-     * a running build. A file that joins or leaves {@code strict} is rewritten too, so that make compiles it again.
+     * Makes the sources those of a version, and returns the paths that differ from what the active set last saw. These
+     * get the present time, and all others the time that they had then, so make sees a tree of the set's own. A file
+     * that joins or leaves {@code strict} differs too.
      */
     Set<String> sync(Snapshot snapshot, Set<String> strict, BuildProgress progress) throws IOException {
-        return sync(snapshot, strict, false, progress);
+        ObjectSet set = active();
+        Map<String, String> stamps = StateFiles.readMap(set.file(State.MANIFEST));
+        // Also writes the file whose time is the file system's idea of now, which lags behind the clock.
+        set.set(State.BUILT, "");
+        long now = stamps.isEmpty()
+                ? LONG_AGO
+                : Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
+        Map<String, String> wanted = new HashMap<>(2 * stamps.size());
+        Set<String> edited = new TreeSet<>();
+        snapshot.files().forEach((path, digest) -> {
+            String content = digest + (strict.contains(path) ? "+" : " ");
+            String stamp = stamps.remove(path);
+            if (stamp == null || !stamp.startsWith(content)) {
+                edited.add(path);
+                stamp = content + " " + now;
+            }
+            wanted.put(path, stamp);
+        });
+        edited.addAll(stamps.keySet());
+        StateFiles.writeMap(set.file(State.MANIFEST), wanted);
+        rewrite(snapshot, wanted, progress);
+        return edited;
     }
 
-    private Set<String> sync(Snapshot snapshot, Set<String> strict, boolean backdate, BuildProgress progress)
-            throws IOException {
+    /** Copies, since hard links would let the user's edits into a running build. */
+    private void rewrite(Snapshot snapshot, Map<String, String> wanted, BuildProgress progress) throws IOException {
         Path manifest = directory.resolve("manifest");
         Map<String, String> present = StateFiles.readMap(manifest);
-        TreeMap<String, String> wanted = new TreeMap<>(snapshot.files());
-        strict.forEach(path -> wanted.computeIfPresent(path, (key, digest) -> digest + " strict"));
         TreeSet<String> differing = new TreeSet<>();
-        wanted.forEach((path, digest) -> {
-            if (!digest.equals(present.get(path))) {
-                differing.add(path);
+        for (Map.Entry<String, String> file : wanted.entrySet()) {
+            if (!file.getValue().equals(present.remove(file.getKey()))) {
+                requireDistinct(file.getKey(), snapshot.files());
+                differing.add(file.getKey());
             }
-        });
-        differing.forEach(path -> requireDistinct(path, wanted));
-        present.keySet().stream().filter(path -> !wanted.containsKey(path)).forEach(differing::add);
-        // If we are interrupted, the next run must not trust these files.
-        differing.forEach(path -> present.put(path, "unknown"));
-        StateFiles.writeMap(manifest, present);
+        }
+        differing.addAll(present.keySet());
+        // If we are interrupted, the next run must not trust these files. Of two entries, the later one counts.
+        String unknown = differing.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
+        StateFiles.write(manifest, StateFiles.read(manifest) + unknown);
         Files.createDirectories(source());
-        Files.createDirectories(objects());
         for (String path : differing.descendingSet()) {
             if (source().resolve(path).toFile().exists() || !wanted.containsKey(path)) {
                 Directories.delete(inside(path));
@@ -165,23 +230,24 @@ record Workspace(Path directory) {
         Set<Path> directories = new HashSet<>();
         for (String path : differing) {
             progress.checkStop();
-            if (wanted.containsKey(path)) {
+            String stamp = wanted.get(path);
+            if (stamp != null) {
                 Path file = source().resolve(path).normalize();
                 if (directories.add(Directories.parent(file))) {
                     Files.createDirectories(Directories.parent(inside(path)));
                 }
                 write(file, snapshot.read(path));
-                if (backdate && !Files.isSymbolicLink(file)) {
-                    Files.setLastModifiedTime(file, LONG_AGO);
+                if (!Files.isSymbolicLink(file)) {
+                    long time = Long.parseLong(stamp.substring(stamp.lastIndexOf(' ') + 1));
+                    Files.setLastModifiedTime(file, FileTime.from(time, TimeUnit.MICROSECONDS));
                 }
             }
         }
-        StateFiles.writeMap(manifest, wanted);
-        return differing;
+        StateFiles.write(manifest, active().get(State.MANIFEST));
     }
 
     /** Writing over a directory, or through a link, would change files behind the manifest's back. */
-    private static void requireDistinct(String path, TreeMap<String, String> files) {
+    private static void requireDistinct(String path, SortedMap<String, String> files) {
         boolean clashes =
                 !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
         for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
@@ -213,50 +279,60 @@ record Workspace(Path directory) {
         }
     }
 
-    /** Estimates the work that make has left, out of about {@code all}, from the dependencies that kbuild recorded. */
-    int outdated(Set<String> rewritten, int all) throws IOException {
-        List<String> headers = rewritten.stream()
-                .filter(path -> path.endsWith(".h"))
-                .map(path -> path.substring(path.lastIndexOf('/') + 1))
-                .toList();
-        if (headers.size() > MANY_HEADERS) {
-            return all;
-        }
-        int built = 0;
-        int stale = 0;
-        for (Path file : Directories.files(objects())) {
-            String path = objects().relativize(file).toString();
-            if (path.endsWith(".o")) {
-                String read = headers.isEmpty()
-                        ? ""
-                        : StateFiles.read(file.resolveSibling("." + Directories.name(file) + ".cmd"));
-                built += BuildProgress.work(path);
-                if (rewritten.contains(path.replaceFirst("o$", "c"))
-                        || headers.stream().anyMatch(name -> read.contains("/" + name))) {
-                    stale += BuildProgress.work(path);
-                }
-            }
-        }
-        return stale + (Files.exists(objects().resolve("vmlinux")) ? 0 : Math.max(0, all - built));
-    }
-
-    /** The sources that kbuild recorded for this kernel. Objects left by other versions do not count. */
-    Set<String> inputs(Toolchain tools) throws IOException {
+    /** What kbuild has compiled for this kernel, relative to {@link #objects}. Leftovers of others do not count. */
+    List<String> targets(Toolchain tools) {
         Set<String> linked = linked(tools);
-        String root = source() + "/";
-        Set<String> lines = new HashSet<>();
+        List<String> targets = new ArrayList<>();
         for (Path file : Directories.files(objects())) {
             String name = Directories.name(file);
-            if (name.matches("\\..+\\.(o|s|lds)\\.cmd")) {
+            if (RECORD.matcher(name).matches()) {
                 String target = objects()
                         .relativize(file.resolveSibling(name.substring(1, name.lastIndexOf('.'))))
                         .toString();
                 if (!target.endsWith(".o")
                         || linked.contains(target)
                         || LINKED_APART.matcher(target).find()) {
-                    StateFiles.read(file).lines().skip(1).forEach(lines::add);
+                    targets.add(target);
                 }
             }
+        }
+        return targets;
+    }
+
+    /** The compiler's warnings for these targets, as {@link Warning#line}s. */
+    List<String> warnings(List<String> targets) throws IOException {
+        Map<String, String> lines = new LinkedHashMap<>();
+        for (String target : targets) {
+            String output = StateFiles.read(objects().resolve(target + ".warnings")).replace(source() + "/", "");
+            Warning.in(target, output).forEach(warning -> lines.putIfAbsent(warning.text(), warning.line()));
+        }
+        return List.copyOf(lines.values());
+    }
+
+    /** The sources that kbuild recorded for these targets. Only the top directories with new records are read. */
+    Set<String> inputs(List<String> targets) throws IOException {
+        Map<String, List<Path>> records = new HashMap<>();
+        for (String target : targets) {
+            Path file = objects().resolve(target);
+            records.computeIfAbsent(target.split("/")[0], top -> new ArrayList<>())
+                    .add(file.resolveSibling("." + Directories.name(file) + ".cmd"));
+        }
+        Map<String, String> known = StateFiles.readMap(active().file(State.INPUTS));
+        Map<String, String> current = new HashMap<>();
+        for (List<Path> files : records.values()) {
+            String key = Digest.of(files.stream().map(file -> file + " " + file.toFile().lastModified()).collect(Collectors.joining()));
+            String inputs = known.get(key);
+            current.put(key, inputs == null ? String.join("\n", sourcesIn(files)) : inputs);
+        }
+        StateFiles.writeMap(active().file(State.INPUTS), current);
+        return new TreeSet<>(current.values().stream().flatMap(String::lines).toList());
+    }
+
+    private Set<String> sourcesIn(List<Path> records) throws IOException {
+        String root = source() + "/";
+        Set<String> lines = new HashSet<>();
+        for (Path file : records) {
+            StateFiles.read(file).lines().skip(1).forEach(lines::add);
         }
         Set<String> inputs = new TreeSet<>();
         for (String line : lines) {

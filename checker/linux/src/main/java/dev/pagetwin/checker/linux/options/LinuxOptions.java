@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.options;
 
+import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -30,9 +31,18 @@ public final class LinuxOptions {
     @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
     private boolean noFunctionalChange;
 
+    /** The message for kbuild's way to ask for clang, such as {@code LLVM=1}. */
+    public static String noLlvm(String found) {
+        return "found " + found + ", expected no LLVM: pagetwin builds kernels only with gcc and GNU binutils";
+    }
+
     public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
         if (!Files.isDirectory(tree)) {
             throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
+        }
+        String llvm = Subprocess.getenv("LLVM");
+        if (llvm != null && !llvm.isEmpty()) {
+            throw new BadInput("environment: " + noLlvm("LLVM=" + llvm));
         }
         if (failUnder < 0 || failUnder > 100) {
             throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");

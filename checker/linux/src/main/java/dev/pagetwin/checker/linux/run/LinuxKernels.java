@@ -17,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Builds the versions of a tree that a series defines, and sizes their guests. */
-final class LinuxKernels {
+final class LinuxKernels implements AutoCloseable {
     private static final int NODE_MEGABYTES = 96;
 
     /** The default config's image is far smaller. */
@@ -41,8 +41,19 @@ final class LinuxKernels {
                 context.stop());
     }
 
-    void compileChanged() {
-        builder.compileChanged(series);
+    /** Builds both ends of the series, and reports on that. If it fails, this is closed. */
+    BuiltSeries buildSeries(RunContext context, KernelSummary summary) {
+        try {
+            return BuiltSeries.of(builder, series, context, summary);
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        builder.close();
     }
 
     Build build(Overlay version) {

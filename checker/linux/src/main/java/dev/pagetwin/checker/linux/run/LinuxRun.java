@@ -17,7 +17,6 @@ import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.linux.build.Build;
-import dev.pagetwin.checker.linux.build.KernelBuilder;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.DeletedLines;
@@ -68,6 +67,7 @@ final class LinuxRun implements AutoCloseable {
     private final CoverageGate gate;
     private final Series series;
     private final LinuxKernels kernels;
+    private final boolean ownsKernels;
     private final @Nullable Build baseBuild;
     private final Build patched;
     private final Stacks stacks;
@@ -118,32 +118,11 @@ final class LinuxRun implements AutoCloseable {
         if (patches == 0 && request.noFunctionalChange()) {
             throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
         }
-        if (patches > 0) {
-            kernels.compileChanged();
-        }
-        Build base = null;
-        BadInput broken = null;
-        try {
-            OverallProgress.stage(given, 0.3);
-            base = patches == 0 ? null : kernels.build(series.base());
-        } catch (BadInput e) {
-            broken = e;
-            summary.line(
-                    Topic.BASE,
-                    "does not build, so failures cannot be blamed on the series: "
-                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
-        }
+        ownsKernels = true;
+        BuiltSeries built = kernels.buildSeries(given, summary);
+        Build base = built.base();
         baseBuild = base;
-        try {
-            OverallProgress.stage(given, 0.2);
-            patched = kernels.build(series.patched());
-        } catch (BadInput e) {
-            if (broken != null && KernelBuilder.isCompileError(broken)) {
-                throw new Unsupported(
-                        "INCONCLUSIVE: the tree does not build without the series either\n" + broken.getMessage());
-            }
-            throw e;
-        }
+        patched = built.patched();
         seed = target.search().seeded() ? given.seed() : LinuxKernels.seed(base == null ? patched : base);
         // Only a long campaign is to differ from the last one.
         boolean repeats = given.budget().time() == null && target.search().resume() == null;
@@ -170,6 +149,7 @@ final class LinuxRun implements AutoCloseable {
         gate = first.gate;
         series = first.series;
         kernels = first.kernels;
+        ownsKernels = false;
         baseBuild = first.baseBuild;
         patched = first.patched;
         stacks = first.stacks;
@@ -323,6 +303,9 @@ final class LinuxRun implements AutoCloseable {
     public void close() {
         runners.keySet().forEach(Runner::close);
         runners.values().forEach(VmPool::close);
+        if (ownsKernels) {
+            kernels.close();
+        }
     }
 
     private List<TestResult> lostFeatures(@Nullable Base base, Capabilities patched) {

@@ -24,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -123,9 +122,10 @@ class KernelBuilderTest {
 
     /** As a check does. */
     private Build build(Series series) {
-        KernelBuilder builder = builder("");
-        builder.compileChanged(series);
-        return builder.build(series, series.patched());
+        try (KernelBuilder builder = builder("")) {
+            builder.compileChanged(series);
+            return builder.build(series, series.patched());
+        }
     }
 
     private void confine() {
@@ -135,7 +135,7 @@ class KernelBuilderTest {
     }
 
     private Path workspace() {
-        return Directories.directories(new BuildCache(directory).workspaces()).get(0);
+        return Directories.directories(directory.resolve("builds/workspaces")).get(0);
     }
 
     private String sum(Build build) {
@@ -150,25 +150,16 @@ class KernelBuilderTest {
     }
 
     @Test
-    void theEstimateCountsOnlyTheUsersOfAChangedFile() throws IOException {
-        write("mm/own.h", "");
-        write("mm/a.c", "#include \"own.h\"\n");
-        write("mm/b.c", "#include \"own.h\"\n");
-        Workspace workspace = new Workspace(Path.of(build(NONE).sourceRoot()).getParent());
-        assertEquals(3 * BuildProgress.work("mm/a.o"), workspace.outdated(Set.of("mm/own.h", "mm/c.c"), 1000));
-        assertEquals(0, workspace.outdated(Set.of("include/linux/unused.h", "mm/unbuilt.c"), 1000));
-    }
-
-    @Test
     void equalSourcesRunNoMakeEvenIfBuiltInPlace() throws IOException {
         Build first = build(NONE);
+        String runs = Files.readString(workspace().resolve("objects/runs"));
         createTree("second");
         for (String product : List.of(
                 ".config", "vmlinux", "include/generated/autoconf.h", "mm/a.o", "mm/table.c", "mm/.table.c.cmd")) {
             write(product, "stale");
         }
         assertEquals(first.directory(), build(NONE).directory());
-        assertEquals("\n", Files.readString(Path.of(first.sourceRoot()).resolveSibling("objects/runs")));
+        assertEquals(runs, Files.readString(workspace().resolve("objects/runs")));
         Build patched = build(patch("mm/a.c", adds("10")));
         assertEquals(1, patched.compiled());
         assertEquals("14", sum(patched));
@@ -264,7 +255,7 @@ class KernelBuilderTest {
                         base.directory(),
                         workspace(),
                         Path.of("$(S)"),
-                        Path.of("$(O)/../base-objects"))
+                        Path.of("$(O)/../sets"))
                 .map(place -> "touch " + place + "/marker; ")
                 .collect(Collectors.joining());
         String sees = "cat " + secret + " >$(O)/seen; ls -A " + System.getenv("HOME") + " | grep . >>$(O)/seen;"
@@ -288,28 +279,6 @@ class KernelBuilderTest {
         assertEquals(1, next.compiled());
     }
 
-    @Test
-    void theObjectsOfABaseWithOtherRulesAreDropped() throws IOException {
-        write("mm/Makefile", "$(shell touch $(O)/marker)\n");
-        build(NONE);
-        write("mm/a.c", adds("2"));
-        assertEquals(1, build(NONE).compiled());
-        Files.delete(tree.resolve("mm/Makefile"));
-        build(NONE);
-        assertThat(workspace().resolve("objects/marker")).doesNotExist();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"usr/gen_init_cpio.c", "include/linux/crc32poly.h"})
-    void soAreThoseOfABaseWithOtherHostPrograms(String source) throws IOException {
-        write("usr/Makefile", "");
-        build(NONE);
-        Files.createFile(workspace().resolve("objects/marker"));
-        write(source, "");
-        build(NONE);
-        assertThat(workspace().resolve("objects/marker")).doesNotExist();
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"include/linux", "include/alias/mm.h"})
     void aFileOverADirectoryOrBehindALinkIsRefusedAndDoesNoHarm(String path) throws IOException {
@@ -322,7 +291,7 @@ class KernelBuilderTest {
     void aBuildCannotChangeItsLog() throws IOException {
         confine();
         build(patch("mm/Makefile", "$(shell chmod 700 /proc/1/fd/1)\n"));
-        assertFalse(Files.isExecutable(workspace().resolve("series.log")));
+        assertFalse(Files.isExecutable(workspace().resolve("make.log")));
     }
 
     @Test

@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.cli;
+
+import static dev.pagetwin.checker.cli.FakeLinux.patch;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a command on {@code --linux} says about the build. */
+class LinuxBuildTest {
+    @TempDir
+    private Path directory;
+
+    private FakeLinux linux;
+
+    @BeforeEach
+    void createTree() throws IOException {
+        linux = new FakeLinux(directory, "warning old_bug on mlock, mremap");
+        Finding fixed = new Finding(
+                Program.parse("setup; mmap; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
+        Output.write(directory.resolve("a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        System.clearProperty("pagetwin.env.LLVM");
+        linux.close();
+    }
+
+    private Ran replay(String... patches) {
+        Output.write(directory.resolve("series.mbox"), String.join("", patches));
+        return linux.run(directory, "replay", "--patch=series.mbox", "--fail-under=0", directory.resolve("a.cex"));
+    }
+
+    @Test
+    void aBrokenMiddlePatchAndANewWarningAreNamedButDoNotFail() {
+        String[] series = {
+            patch("mm: use it", "mmap", "error();"),
+            patch("mm: declare it", "fork", "declare();"),
+            patch("mm: be careless", "munmap", "warning();")
+        };
+        for (Ran ran : List.of(replay(series), replay(series))) {
+            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+            assertThat(ran.words())
+                    .contains("patch 1/3 mm: use it: does not compile", "mm/mmap.c:5:2: error: as requested")
+                    .contains("mm/munmap.c:5:2: warning: as requested")
+                    .endsWith("patch 1/3 does not compile; 1 new compiler warning")
+.doesNotContain("declare it: does not compile");
+        }
+    }
+
+    @Test
+    void aBrokenBaseIsInconclusiveUnlessTheSeriesRepairsIt() {
+        Output.write(directory.resolve("linux/mm/broken.c"), "error();\n");
+        Ran ran = replay(patch("mm: count", "mmap", "count(mm);"));
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.err()).contains("without the series either", "mm/broken.c:1:2: error: as requested");
+
+        Ran repaired = replay(patch("mm: repair", "mmap", "declare();"));
+        assertThat(repaired.code()).as("%s", repaired).isEqualTo(ExitCode.PASS);
+        assertThat(repaired.words()).contains("mm/broken.c:1:2: error: as requested");
+    }
+
+    @Test
+    void llvmIsRefusedInOneLine() {
+        Ran argument = linux.run(directory, "replay", "LLVM=1");
+        System.setProperty("pagetwin.env.LLVM", "1");
+        for (Ran ran : List.of(argument, linux.run(directory, "check"))) {
+            assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+            assertThat(ran.err()).hasLineCount(1).contains("found LLVM=1", "only with gcc");
+        }
+    }
+}
