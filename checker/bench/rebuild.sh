@@ -1,14 +1,14 @@
 #!/bin/bash
 # rebuild.sh CHECKOUT TREE CACHE [CASE...]: the CPU seconds that a built checkout of pagetwin takes to rebuild a kernel,
-# from the start of the JVM until the kernel is in the cache. TREE is not modified. Default: edit edit edit rebase.
+# from the start of the JVM until the kernel is in the cache. TREE is not modified. Default: edit edit rebase rebase.
 #   edit    a series that changes one line of mm/memory.c
-#   rebase  a base that differs in a network driver and in mm/memory.c, in a copy of TREE that pagetwin has never read
+#   rebase  a base that differs in a network driver and in mm/memory.c. The first also digests a new copy of TREE
 # Classes in CLASSPATH take precedence over the checkout's.
 set -eu
 jars=("$1"/checker/cli/target/*-all.jar)
 tree=$(realpath "$2") cache=$3
 shift 3
-(($#)) || set -- edit edit edit rebase
+(($#)) || set -- edit edit rebase rebase
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CLASSPATH=$work:${CLASSPATH:+$CLASSPATH:}${jars[0]}
@@ -34,8 +34,10 @@ edit() {
 }
 
 rebase() {
-  mkdir -p "$work/linux"
-  cp -a "$tree"/* "$work/linux"
+  if [[ ! -d $work/linux ]]; then
+    mkdir "$work/linux"
+    cp -a "$tree"/* "$work/linux"
+  fi
   sed -i "1i $(addition)" "$work/linux/mm/memory.c" "$work/linux/drivers/net/dummy.c"
   measure "$1" "$work/linux"
 }

@@ -160,15 +160,15 @@ final class Snapshot {
     }
 
     private SortedMap<String, String> filesOnDisk() throws IOException {
-        Map<String, String> stamps = new LinkedHashMap<>();
         String[] fields = listing.split("\0");
+        Map<String, String> stamps = new LinkedHashMap<>(fields.length);
         for (int i = 0; i + 1 < fields.length; i += 2) {
             if (!isUnused(fields[i + 1])) {
                 stamps.put(fields[i + 1], fields[i]);
             }
         }
         Map<String, String> known = StateFiles.readMap(index.resolve("stamps"));
-        Map<String, String> current = new HashMap<>();
+        Map<String, String> current = new HashMap<>(fields.length);
         SortedMap<String, String> all = new TreeMap<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!isProduct(file.getKey(), stamps)) {

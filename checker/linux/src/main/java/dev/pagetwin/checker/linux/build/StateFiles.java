@@ -25,8 +25,8 @@ final class StateFiles {
     }
 
     static Map<String, String> readMap(Path file) throws IOException {
-        Map<String, String> map = new HashMap<>();
         String[] fields = read(file).split("\0");
+        Map<String, String> map = new HashMap<>(fields.length);
         for (int i = 0; i + 1 < fields.length; i += 2) {
             map.put(fields[i], fields[i + 1]);
         }

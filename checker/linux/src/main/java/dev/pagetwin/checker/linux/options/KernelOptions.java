@@ -42,7 +42,7 @@ public final class KernelOptions {
             names = "--set",
             paramLabel = "PATH=VALUE",
             description =
-                    "Write a file below /sys or /proc/sys in the guest, before swap devices are made. Repeatable.")
+                    "Write a file below /sys, /proc/sys or /cgroup/programs, before swap devices are made. Repeatable.")
     private List<String> settings = new ArrayList<>();
 
     @Option(names = "--fail-fast", description = "End the search on a kernel at the first new failure.")
