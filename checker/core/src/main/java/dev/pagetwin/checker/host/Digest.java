@@ -20,6 +20,11 @@ public final class Digest {
         }
     }
 
+    /** The name of the contents that have this SHA-256 sum, in hexadecimal. */
+    public static String ofSha256(String sum) {
+        return sum.substring(0, 2 * BYTES);
+    }
+
     public static String of(String... parts) {
         return of(String.join("\0", parts).getBytes(UTF_8));
     }

@@ -47,6 +47,8 @@ final class Snapshot {
             Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
                     + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
 
+    private static final int FILES_PER_COMMAND = 1000;
+
     private final Path tree;
     private final Overlay overlay;
     private final Path index;
@@ -168,13 +170,18 @@ final class Snapshot {
             }
         }
         Map<String, String> known = StateFiles.readMap(index.resolve("stamps"));
+        Map<String, String> fresh = digests(stamps.entrySet().stream()
+                .filter(file -> !known.containsKey(file.getValue()) && !isProduct(file.getKey(), stamps))
+                .map(file -> file.getKey())
+                .filter(path -> !Files.isSymbolicLink(tree.resolve(path)))
+                .toList());
         Map<String, String> current = new HashMap<>(fields.length);
         SortedMap<String, String> all = new TreeMap<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!isProduct(file.getKey(), stamps)) {
                 progress.checkStop();
-                String digest = known.get(file.getValue());
-                if (digest == null) {
+                String digest = fresh.containsKey(file.getKey()) ? fresh.get(file.getKey()) : known.get(file.getValue());
+ if (digest == null) {
                     digest = digest(read(tree, Overlay.NONE, file.getKey()));
                 }
                 current.put(file.getValue(), digest);
@@ -185,6 +192,27 @@ final class Snapshot {
             StateFiles.writeMap(index.resolve("stamps"), current);
         }
         return all;
+    }
+
+    /** Of regular files, except any that cannot be read. sha256sum is several times as fast as the JVM's quick compiler. */
+    private Map<String, String> digests(List<String> paths) {
+        Map<String, String> digests = new HashMap<>();
+        for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {
+            progress.checkStop();
+            List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
+            command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
+            for (String line : new Subprocess(command).in(tree).run(index, Duration.ofMinutes(30)).out().split("\0")) {
+                String[] fields = line.split("  ", 2);
+                if (fields.length == 2) {
+                    digests.put(fields[1], kind(tree.resolve(fields[1])).name().charAt(0) + Digest.ofSha256(fields[0]));
+                }
+            }
+        }
+        return digests;
+    }
+
+    private static Overlay.Kind kind(Path regularFile) {
+        return regularFile.toFile().canExecute() ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE;
     }
 
     /** The file as it was when the snapshot was taken. */
@@ -217,7 +245,7 @@ final class Snapshot {
             return new Overlay.Entry(Overlay.Kind.DELETED, "");
         }
         return new Overlay.Entry(
-                file.toFile().canExecute() ? Overlay.Kind.EXECUTABLE : Overlay.Kind.FILE,
+kind(file),
                 Files.readString(file, ISO_8859_1));
     }
 
