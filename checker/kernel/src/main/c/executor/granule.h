@@ -7,7 +7,7 @@ struct granule {
 };
 
 /* The n-th word of a page of noise. The factor is 2^64 divided by the golden ratio. */
-static u64 noise(u64 n)
+static inline u64 noise(u64 n)
 {
 	const u64 factor = 0x9e3779b97f4a7c15;
 	u64 word = (n + 1) * factor;
@@ -17,7 +17,7 @@ static u64 noise(u64 n)
 
 /* The 16 bytes that stand for a value in the n-th granule of a page. Some leave one word zero, so
  * that code which looks at only some words of a page is noticed. */
-static struct granule granule_of(u8 value, int n)
+static inline struct granule granule_of(u8 value, int n)
 {
 	u64 word = value * (~0UL / 0xff);
 
@@ -26,7 +26,7 @@ static struct granule granule_of(u8 value, int n)
 	return (struct granule){ value % 8 == 6 ? 0 : word, value % 8 == 5 ? 0 : word };
 }
 
-static int holds(struct granule granule, u8 value, int n)
+static inline int holds(struct granule granule, u8 value, int n)
 {
 	struct granule expected = granule_of(value, n);
 
@@ -34,11 +34,11 @@ static int holds(struct granule granule, u8 value, int n)
 }
 
 /* The inverse of granule_of(), or TORN. */
-static u8 value_of(struct granule granule, int n)
+static inline u8 value_of(struct granule granule, int n)
 {
 	u8 value = granule.low | granule.high;
 
-	if (!(granule.low | granule.high) || holds(granule, value, n))
+	if (!(granule.low | granule.high) || (value < NOISE && holds(granule, value, n)))
 		return value;
 	value = granule.low ^ noise(2 * n);
 	return holds(granule, value, n) ? value : TORN;
