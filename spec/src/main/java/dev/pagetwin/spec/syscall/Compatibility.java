@@ -1,13 +1,13 @@
 package dev.pagetwin.spec.syscall;
 
-import java.util.function.Predicate;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.List;
-import java.util.Set;
 import dev.pagetwin.spec.syscall.Content.Field;
 import dev.pagetwin.spec.syscall.Observation.Fault;
 import dev.pagetwin.spec.syscall.Violation.Kind;
 import dev.pagetwin.spec.syscall.Violation.Mismatch;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
@@ -107,7 +107,8 @@ public final class Compatibility {
         if (was.fault() != Fault.NONE) {
             return true;
         }
-        Oracle oracle = Oracle.initial(program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0));
+        Oracle oracle =
+                Oracle.initial(program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0));
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
             if (step.predict(oracle.memory()) == null) {
@@ -133,7 +134,8 @@ public final class Compatibility {
         boolean mayBeMissing =
                 discardable || was.content().equals(Content.ZERO) || has(program, call -> call.is(Arg.MODE, "minor"));
         return switch (Fault.values()[(int) now.found()]) {
-            case SIGBUS -> mayBeMissing && mayUserfault(program) && !program.setup().has(Arg.HANDLER);
+            case SIGBUS ->
+                mayBeMissing && mayUserfault(program) && !program.setup().has(Arg.HANDLER);
             case ERROR -> mayBeMissing && mayUserfault(program);
             case TAG_CHECK -> discardable;
             case NONE, SIGSEGV -> false;

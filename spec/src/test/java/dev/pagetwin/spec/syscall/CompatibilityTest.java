@@ -2,11 +2,11 @@ package dev.pagetwin.spec.syscall;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.syscall.Observation.Fault;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import java.util.stream.Stream;
-import java.util.List;
-import dev.pagetwin.spec.syscall.Observation.Fault;
 
 /** Each exception, and beside it the nearest regression. A call that differs ends with {@code : BASE > PATCHED}. */
 class CompatibilityTest {
@@ -61,13 +61,16 @@ class CompatibilityTest {
                 .map(call -> (call.contains(":") ? call : call + ": ok > ok").split(": | > "))
                 .toList();
         Program program = new Program(
-                Call.parse("setup " + setup), parts.stream().map(one -> Call.parse(one[0])).toList());
+                Call.parse("setup " + setup),
+                parts.stream().map(one -> Call.parse(one[0])).toList());
         Violation found = Compatibility.regression(program, observations(parts, 1), observations(parts, 2));
         assertThat(found == null ? 0 : found.call() + 1).isEqualTo(regression ? parts.size() : 0);
     }
 
     private static List<Observation> observations(List<String[]> parts, int column) {
-        return parts.stream().map(one -> seen(Call.parse(one[0]).type(), one[column].replace("ok", "0"))).toList();
+        return parts.stream()
+                .map(one -> seen(Call.parse(one[0]).type(), one[column].replace("ok", "0")))
+                .toList();
     }
 
     private static Observation seen(CallType type, String text) {
@@ -76,7 +79,8 @@ class CompatibilityTest {
         if (!type.access()) {
             return new Observation(number ? value : -1 - Errno.common().indexOf(text), List.of());
         }
-        Content content = Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, any -> value);
+        Content content =
+                Content.ZERO.with(type == CallType.LDG ? Content.Field.TAG : Content.Field.DATA, 0, 1, any -> value);
         return new Observation(0, List.of(new Observation.Access(number ? Fault.NONE : Fault.valueOf(text), content)));
     }
 }

@@ -96,10 +96,11 @@ class CheckLinuxTest {
         Ran ran = check(patch("mm: count mappings", "mmap", HARMLESS));
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words())
-                .contains("WARNING in old_bug (same-on-base: the base fails in the same way)");
+        assertThat(ran.words()).contains("WARNING in old_bug (same-on-base: the base fails in the same way)");
         assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
-        assertThat(directory.resolve("new/pagetwin-report.txt")).content().contains("some calls in 22 states at depth 1", "left out");
+        assertThat(directory.resolve("new/pagetwin-report.txt"))
+                .content()
+                .contains("some calls in 22 states at depth 1", "left out");
     }
 
     @Test
@@ -166,18 +167,25 @@ class CheckLinuxTest {
     }
 
     private Ran replay(Object... more) {
-        return linux.run(directory, "replay", Stream.concat(Stream.of("--patch=series.mbox", "--fail-under=0"), Stream.of(more)).toArray());
+        return linux.run(
+                directory,
+                "replay",
+                Stream.concat(Stream.of("--patch=series.mbox", "--fail-under=0"), Stream.of(more))
+                        .toArray());
     }
 
     @Test
     void aSignalThatOnlyUncheckedProgramsGetFailsUnlessItIsIntended() {
         Output.write(
                 directory.resolve("series.mbox"),
-                patch("mm: reserve less", "fork", seed("sigbus on setup pool=tight, fork, store")) + patch("mm: count", "mmap", HARMLESS));
+                patch("mm: reserve less", "fork", seed("sigbus on setup pool=tight, fork, store"))
+                        + patch("mm: count", "mmap", HARMLESS));
         String options = "--patch=series.mbox --root=hugetlb-forked --depth=1 --out=new";
         Ran ran = linux.run(directory, "explore", (Object[]) options.split(" "));
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
-        assertThat(ran.words()).contains("First failing patch: 1/2").endsWith("FAIL: found 1 new failure: spurious SIGBUS");
+        assertThat(ran.words())
+                .contains("First failing patch: 1/2")
+                .endsWith("FAIL: found 1 new failure: spurious SIGBUS");
 
         Path cex = written().get(0);
         assertThat(replay(cex).code()).isEqualTo(ExitCode.FAIL);
@@ -193,16 +201,30 @@ class CheckLinuxTest {
     void replayCountsAFailureThatTheFileDoesNotName() {
         Program race = Program.parse("setup; mmap; store data=1; madvise.pageout race=1 delay=10; madvise.cold; load");
         Path cex = directory.resolve("race.cex");
-        Output.write(cex, new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", new Finding(race, Failure.of(Failure.Kind.LOST_TAGS, 5, "none"))).print());
-        Output.write(directory.resolve("series.mbox"), patch("mm: race", "mmap", seed("lost-data on madvise.pageout race=1, load")));
+        Output.write(
+                cex,
+                new KernelCex(
+                                "0.0",
+                                FakeVm.PAGE_SIZE,
+                                "none",
+                                new Finding(race, Failure.of(Failure.Kind.LOST_TAGS, 5, "none")))
+                        .print());
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch("mm: race", "mmap", seed("lost-data on madvise.pageout race=1, load")));
         assertThat(replay(cex).words()).contains("With another delay").endsWith("FAIL: found 1 new failure: lost data");
-        assertThat(linux.run(directory, "replay", cex).words()).containsPattern("PASS: .*tried \\d+ other values of delay");
+        assertThat(linux.run(directory, "replay", cex).words())
+                .containsPattern("PASS: .*tried \\d+ other values of delay");
     }
 
     @Test
     void aCallWithAnotherResultHasNoCostChange() {
-        Output.write(directory.resolve("series.mbox"), patch("mm: decline", "fork", seed("wrong-result on fork, madvise.pageout; slow 20000 on fork")));
-        assertThat(explore().words()).contains("FAIL: EINVAL from madvise.pageout").doesNotContain("costlier");
+        Output.write(
+                directory.resolve("series.mbox"),
+                patch("mm: decline", "fork", seed("wrong-result on fork, madvise.pageout; slow 20000 on fork")));
+        assertThat(explore().words())
+                .contains("FAIL: EINVAL from madvise.pageout")
+                .doesNotContain("costlier");
     }
 
     private Ran explore(Object... options) {
@@ -231,10 +253,15 @@ class CheckLinuxTest {
                 .endsWith("2 of 2 changed lines ran; 1 behaviour change");
         assertThat(written()).hasSize(1);
         Path cex = written().get(0);
-        assertThat(replay(cex).words()).contains("forks in vmstat is +1, and 0 on the base").endsWith("1 behaviour change");
+        assertThat(replay(cex).words())
+                .contains("forks in vmstat is +1, and 0 on the base")
+                .endsWith("1 behaviour change");
         assertThat(replay(cex, "--no-functional-change").code()).isEqualTo(ExitCode.FAIL);
-        assertThat(linux.run(directory, "replay", cex).words()).contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
-        assertThat(Ran.of("show", cex).words()).contains("changed forks in vmstat").doesNotContain("FAIL");
+        assertThat(linux.run(directory, "replay", cex).words())
+                .contains("PASS: forks in vmstat is 0; the file says: is +1, was 0");
+        assertThat(Ran.of("show", cex).words())
+                .contains("changed forks in vmstat")
+                .doesNotContain("FAIL");
         assertThat(Files.readString(directory.resolve("report/index.html")))
                 .contains("States and calls", "munmap mm\\u003dA va\\u003d3");
 
@@ -268,7 +295,9 @@ class CheckLinuxTest {
         Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--out=new", "--html=report");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).containsPattern("bugs of the base ended \\d+ transitions, \\d+ kept private").endsWith("no behaviour change");
+        assertThat(ran.words())
+                .containsPattern("bugs of the base ended \\d+ transitions, \\d+ kept private")
+                .endsWith("no behaviour change");
         String page = Files.readString(directory.resolve("report/index.html"));
         JsonObject data =
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();

@@ -40,7 +40,8 @@ class FeatureSeriesTest {
     static void createTree(@TempDir Path root) throws IOException {
         linux = new FakeLinux(root, "");
         Map.of("cold", COLD, "hot", MMAP, "far", FakeVm.firstInstruction(CallType.KEEPONFORK))
-                .forEach((name, instruction) -> Output.write(root.resolve("linux/mm/" + name + ".c"), """
+                .forEach((name, instruction) ->
+                        Output.write(root.resolve("linux/mm/" + name + ".c"), """
                         /* instruction %d */
                         void work(void)
                         {
@@ -58,11 +59,19 @@ class FeatureSeriesTest {
 
     private Ran check(String diff) {
         Finding fixed = new Finding(
-                Program.parse("setup; mmap; madvise.keeponfork; load"), new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
+                Program.parse("setup; mmap; madvise.keeponfork; load"),
+                new Failure(Failure.Kind.LOST_TAGS, "", 2, "none", "", null, 0));
         Output.write(directory.resolve("old/a.cex"), new KernelCex("0.0", FakeVm.PAGE_SIZE, "none", fixed).print());
         Output.write(directory.resolve("a.diff"), diff);
         return linux.run(
-                directory, "check", "--patch=a.diff", "--counterexamples=old", "--out=new", "--steps=1000", "--threads=1", "--verbose");
+                directory,
+                "check",
+                "--patch=a.diff",
+                "--counterexamples=old",
+                "--out=new",
+                "--steps=1000",
+                "--threads=1",
+                "--verbose");
     }
 
     /** With its other value, the sysctl leads to a return, and to this effect. */
@@ -80,7 +89,7 @@ class FeatureSeriesTest {
                 return;
                 }
                 """.formatted(
-                        initial, MMAP, seed("file " + KNOB + " " + initial + other + "runs " + COLD + other + effect), COLD);
+                initial, MMAP, seed("file " + KNOB + " " + initial + other + "runs " + COLD + other + effect), COLD);
         return check("--- /dev/null\n+++ b/mm/knob.c\n@@ -0,0 +1,10 @@\n" + code.replaceAll("(?m)^", "+"));
     }
 
@@ -102,7 +111,8 @@ class FeatureSeriesTest {
                 .findFirst()
                 .orElseThrow();
         assertThat(Files.readString(cex)).contains("eager_bug", "--set " + KNOB + "=1");
-        assertThat(linux.run(directory, "replay", "--patch=a.diff", "--set=" + KNOB + "=1", cex).code())
+        assertThat(linux.run(directory, "replay", "--patch=a.diff", "--set=" + KNOB + "=1", cex)
+                        .code())
                 .isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", "--patch=a.diff", cex).code()).isEqualTo(ExitCode.PASS);
     }

@@ -57,7 +57,7 @@ class LinuxBuildTest {
                     .contains("patch 1/3 mm: use it: does not compile", "mm/mmap.c:5:2: error: as requested")
                     .contains("mm/munmap.c:5:2: warning: as requested")
                     .endsWith("patch 1/3 does not compile; 1 new compiler warning")
-.doesNotContain("declare it: does not compile");
+                    .doesNotContain("declare it: does not compile");
         }
     }
 

@@ -20,8 +20,14 @@ public record RunResult(
         List<String> summary,
         String conclusion,
         JsonObject json,
-        @Nullable UnaryOperator<String> html, boolean worstFirst) {
-    public RunResult(List<TestResult> tests, List<String> summary, String conclusion, JsonObject json, @Nullable UnaryOperator<String> html) {
+        @Nullable UnaryOperator<String> html,
+        boolean worstFirst) {
+    public RunResult(
+            List<TestResult> tests,
+            List<String> summary,
+            String conclusion,
+            JsonObject json,
+            @Nullable UnaryOperator<String> html) {
         this(tests, summary, conclusion, json, html, false);
     }
 

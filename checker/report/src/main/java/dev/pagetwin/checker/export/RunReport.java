@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.export;
 
-import java.util.stream.Stream;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.html.RunPage;
 import dev.pagetwin.checker.report.Colours;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** The text, JSON and HTML reports of a run on any target. */
 public record RunReport(String command, RunResult result) {
@@ -28,7 +28,9 @@ public record RunReport(String command, RunResult result) {
     /** Every test; if quiet, only new failures. */
     public List<String> listing(Colours paint, boolean quiet) {
         List<String> lines = new ArrayList<>();
-        result.tests().stream().filter(test -> !quiet || test.isNewFailure()).forEach(test -> lines.addAll(lines(test, paint)));
+        result.tests().stream()
+                .filter(test -> !quiet || test.isNewFailure())
+                .forEach(test -> lines.addAll(lines(test, paint)));
         if (!quiet) {
             lines.addAll(result.summary());
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.options;
 
-import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.export.JunitXml;
 import dev.pagetwin.checker.export.Ktap;
 import dev.pagetwin.checker.export.RunReport;
@@ -15,6 +14,7 @@ import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

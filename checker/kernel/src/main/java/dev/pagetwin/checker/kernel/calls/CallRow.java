@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.kernel.calls;
 
-import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;

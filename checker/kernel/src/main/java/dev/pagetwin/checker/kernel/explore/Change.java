@@ -1,16 +1,15 @@
 package dev.pagetwin.checker.kernel.explore;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.observe.Observable.Category;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -23,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A behaviour change: the transitions in which one observable differs from the base.
@@ -51,7 +51,8 @@ public record Change(
         int first = calls.size();
         if (inRace()) {
             first--;
-            List<Call> inSequence = calls.stream().map(call -> call.with(Arg.RACE, 0)).toList();
+            List<Call> inSequence =
+                    calls.stream().map(call -> call.with(Arg.RACE, 0)).toList();
             calls.addAll(example.from().root().occupancy(Alphabet.after(new Program(setup, inSequence))));
         } else {
             calls = Expander.whole(example.from(), example.move(kernel), true).calls();

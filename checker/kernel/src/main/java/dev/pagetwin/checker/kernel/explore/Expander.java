@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.kernel.explore;
 
-import dev.pagetwin.checker.kernel.oracle.Regression;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.checker.kernel.triage.Disturbance;
-import java.util.Set;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -19,9 +15,12 @@ import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Regression;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -29,6 +28,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -141,7 +141,9 @@ final class Expander implements AutoCloseable {
     /** The transition goes on in any case, since the judge has yet to confirm it. {@code known} is the base's run, or null. */
     private void findRegression(State from, Program program, Outcome ours, @Nullable Outcome known) {
         Subject unpatched = base;
-        if (unpatched == null || !Regression.possible(ours, from.depth() < 0 ? 1 : from.path().calls().size() + 1)) {
+        if (unpatched == null
+                || !Regression.possible(
+                        ours, from.depth() < 0 ? 1 : from.path().calls().size() + 1)) {
             return;
         }
         Outcome theirs = known == null && unpatched.pauseAfter(from.path()).paused()
@@ -229,7 +231,8 @@ final class Expander implements AutoCloseable {
             Trace.Cost other = theirs.trace().cost(index);
             CallRow row = CallTable.row(move.call().type());
             // A call with another result has done other work.
-            boolean comparable = !row.has(CallRow.Flag.MACHINE_WIDE) && !row.has(CallRow.Flag.NOT_COMPARED)
+            boolean comparable = !row.has(CallRow.Flag.MACHINE_WIDE)
+                    && !row.has(CallRow.Flag.NOT_COMPARED)
                     && differences.stream()
                             .map(difference -> difference.observable().category())
                             .noneMatch(Set.of(Observable.Category.RESULT, Observable.Category.DATA)::contains);

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.kernel.explore;
 
-import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;

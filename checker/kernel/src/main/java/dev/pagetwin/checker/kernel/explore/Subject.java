@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.kernel.explore;
 
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Disturbance;
-import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.explore.Alphabet.Move;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -173,7 +173,8 @@ final class Subject implements AutoCloseable {
         Outcome outcome = run(null, Slice.through(whole, first - 1), whole, false);
         return outcome == null || outcome.failure() != null || whole.calls().isEmpty()
                 ? null
-                : Behaviour.of(whole, outcome.trace(), first, start).value(change.failure().subject());
+                : Behaviour.of(whole, outcome.trace(), first, start)
+                        .value(change.failure().subject());
     }
 
     private Map<String, Long> countersAfter(Call setup) {

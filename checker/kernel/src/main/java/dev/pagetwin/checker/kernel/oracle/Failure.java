@@ -132,7 +132,11 @@ public record Failure(
      * certainly harmless: any other value that it reads may be another owner's. A comparison needs a base that passes.
      */
     public boolean sensitive() {
-        return crashed() || kind != Kind.LOST_DATA && kind != Kind.LOST_TAGS && kind != Kind.WRONG_RESULT && source() != Source.BASE;
+        return crashed()
+                || kind != Kind.LOST_DATA
+                        && kind != Kind.LOST_TAGS
+                        && kind != Kind.WRONG_RESULT
+                        && source() != Source.BASE;
     }
 
     /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */

@@ -1,22 +1,22 @@
 package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.calls.CallTable;
-import dev.pagetwin.spec.syscall.Content;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.List;
-import dev.pagetwin.spec.syscall.Errno;
-import dev.pagetwin.spec.syscall.Arg;
-import java.util.ArrayList;
 import dev.pagetwin.checker.kernel.vm.Protocol;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Violation;
 import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Compatibility;
-import java.util.stream.IntStream;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Content.Field;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Observation.Fault;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The oracle that applies {@link Compatibility} to the runs of one program on a patched kernel and on its base. */
 public final class Regression {
@@ -57,14 +57,16 @@ public final class Regression {
 
     private static String title(Call call, Violation.Mismatch value) {
         return switch (value.kind()) {
-            case WRONG_RESULT, WRONG_VMLCK -> Errno.text(value.found()) + " from " + call.type().text();
+            case WRONG_RESULT, WRONG_VMLCK ->
+                Errno.text(value.found()) + " from " + call.type().text();
             case WRONG_DATA, LOST_DATA -> "other data";
             case WRONG_TAGS, LOST_TAGS -> "other tags";
-            case WRONG_FAULT -> switch (Fault.values()[(int) value.found()]) {
-                case SIGBUS -> "spurious SIGBUS";
-                case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
-                case ERROR, NONE -> "failed access";
-            };
+            case WRONG_FAULT ->
+                switch (Fault.values()[(int) value.found()]) {
+                    case SIGBUS -> "spurious SIGBUS";
+                    case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
+                    case ERROR, NONE -> "failed access";
+                };
         };
     }
 
@@ -84,7 +86,8 @@ public final class Regression {
                 .limit(1)
                 .anyMatch(access -> value.kind() == Violation.Kind.WRONG_FAULT
                         ? access.fault().ordinal() == value.found()
-                        : access.fault() == Fault.NONE && access.content().get(field, value.granule()) == value.found());
+                        : access.fault() == Fault.NONE
+                                && access.content().get(field, value.granule()) == value.found());
     }
 
     private static List<Observation> observations(Outcome outcome) {
@@ -107,7 +110,11 @@ public final class Regression {
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && CallTable.row(call.type()).reads(field)) {
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-                content = content.with(field, call.get(Arg.GRANULE), count, at -> access.content().get(field, at));
+                content = content.with(
+                        field,
+                        call.get(Arg.GRANULE),
+                        count,
+                        at -> access.content().get(field, at));
             }
         }
         return new Observation.Access(access.fault(), content);

@@ -1,12 +1,5 @@
 package dev.pagetwin.checker.kernel.search;
 
-import java.util.HashSet;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import java.util.Set;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -17,12 +10,19 @@ import dev.pagetwin.checker.kernel.triage.Bugs;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -1,11 +1,12 @@
 package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.spec.syscall.Call;
-import java.util.stream.Stream;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.stream.Stream;
+
 /**
  * Changes when a program runs and which page frames it gets, as any harmless patch does.
  *

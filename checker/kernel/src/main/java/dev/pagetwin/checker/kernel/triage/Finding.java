@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;

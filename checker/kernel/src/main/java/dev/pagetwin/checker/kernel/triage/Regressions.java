@@ -1,17 +1,18 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import dev.pagetwin.checker.kernel.oracle.Regression;
-import org.checkerframework.checker.nullness.qual.Nullable;
-import java.util.List;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import java.util.ArrayList;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import java.util.stream.IntStream;
-import java.util.Objects;
-import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Regression;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
 /** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
 record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
     /** They span a timer tick, and a batch of the per-CPU page lists. */
@@ -55,7 +56,8 @@ record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
             earlier.add(disturbance.earlier(finding.program().setup()));
             Program program = disturbance.delay(finding.program());
             Outcome theirs = base.run(earlier, program, false);
-            if (Regression.shownBy(theirs, finding.failure().at(finding.failure().call() + 1))) {
+            if (Regression.shownBy(
+                    theirs, finding.failure().at(finding.failure().call() + 1))) {
                 return new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             }
             Failure failure =

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import java.util.function.Function;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -22,11 +20,13 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Shrinks a failing program by delta debugging, keeping its failure the same. */
 public final class Shrinker {

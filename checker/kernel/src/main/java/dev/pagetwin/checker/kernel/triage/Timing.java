@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -10,6 +8,8 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

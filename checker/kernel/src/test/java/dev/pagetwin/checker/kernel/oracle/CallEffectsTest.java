@@ -107,7 +107,8 @@ class CallEffectsTest {
     private static final Map<String, Capabilities> FEATURES = new HashMap<>();
 
     static Stream<String> versions() {
-        return Stream.of(System.getProperty("pagetwin.kernel.versions", "6.1,6.12,7.3").split(","));
+        return Stream.of(
+                System.getProperty("pagetwin.kernel.versions", "6.1,6.12,7.3").split(","));
     }
 
     private static Runner runner(String version) {
@@ -202,7 +203,9 @@ class CallEffectsTest {
     @MethodSource("versions")
     void onePageOfARootIsIncompressible(String version) {
         pass(version, then(swappedOut(version, "anon"), "read len=4"));
-        assertThat(read(version, "/sys/block/zram0/mm_stat")).as("huge_pages_since").endsWith(" 1");
+        assertThat(read(version, "/sys/block/zram0/mm_stat"))
+                .as("huge_pages_since")
+                .endsWith(" 1");
         if (features(version).has(Feature.ZSWAP)) {
             // memory.stat can be two seconds behind.
             String second = "sleep wait=1000000";
@@ -232,7 +235,8 @@ class CallEffectsTest {
     @MethodSource("versions")
     void directIoIntoAHugetlbPageStaysWithinItsBuffer(String version) {
         Program program = Program.parse("setup hugetlb=9 unchecked=yes; mmap; direct.read granule=255 data=7; read");
-        Content read = pass(version, program).completion(3).seen().pages().get(0).content();
+        Content read =
+                pass(version, program).completion(3).seen().pages().get(0).content();
         assertThat(read.get(Content.Field.DATA, 255)).isEqualTo(7);
     }
 
@@ -241,7 +245,8 @@ class CallEffectsTest {
     @MethodSource("versions")
     void aStackDumpReachesTheConsoleWithItsProgram(String version) {
         Program program = Program.parse("setup unchecked=yes pages=2; mmap va=1 growsdown=yes; vm.read");
-        Trace paused = runner(version).pauseAfter(null, then(program, "observe")).trace();
+        Trace paused =
+                runner(version).pauseAfter(null, then(program, "observe")).trace();
         for (Trace trace : List.of(paused, pass(version, program))) {
             String unexplained = trace.console().replace("GUP", "");
             assertThat(Crashes.find(Traces.printed(unexplained), 0, stack -> "") != null)

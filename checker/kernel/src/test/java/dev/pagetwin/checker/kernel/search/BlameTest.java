@@ -87,7 +87,8 @@ class BlameTest {
 
     @Property(seed = "1", tries = 3)
     void aSignalThatOnlyUncheckedProgramsGetIsBlamed(@ForAll int seed) {
-        assertThat(session("sigbus on setup unchecked=yes, store", "", seed, LONG, Bug::isNew).bugs())
+        assertThat(session("sigbus on setup unchecked=yes, store", "", seed, LONG, Bug::isNew)
+                        .bugs())
                 .anyMatch(bug -> bug.isNew() && bug.signature().title().equals("spurious SIGBUS"));
     }
 

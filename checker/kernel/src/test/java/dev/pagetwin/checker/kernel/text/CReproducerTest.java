@@ -43,7 +43,9 @@ class CReproducerTest {
 
     @Test
     void bootsWithAConsoleThatInitCanWriteTo() {
-        assertThat(CReproducer.of(KernelCexTest.CEX)).contains("console=ttyAMA0").doesNotContain("keep_bootcon");
+        assertThat(CReproducer.of(KernelCexTest.CEX))
+                .contains("console=ttyAMA0")
+                .doesNotContain("keep_bootcon");
     }
 
     @Test

@@ -1,14 +1,15 @@
 package dev.pagetwin.checker.kernel.triage;
 
-import org.junit.jupiter.params.ParameterizedTest;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.pagetwin.checker.kernel.text.KernelCex;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
-import org.junit.jupiter.api.Test;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Calls that no rule judges, and that work only on the base. Only a disturbed program sleeps. */
 class RegressionsTest {
@@ -53,12 +54,16 @@ class RegressionsTest {
     @Test
     void isKnownIfTheBaseHasItAtAnotherTime() {
         assertThat(judgement("sigbus on fork, store", "sigbus on sleep wait=3400, store"))
-                .isInstanceOfSatisfying(Judgement.Known.class, known -> assertThat(known.rule()).isEqualTo(Judgement.Rule.OTHER_FRAMES));
+                .isInstanceOfSatisfying(
+                        Judgement.Known.class,
+                        known -> assertThat(known.rule()).isEqualTo(Judgement.Rule.OTHER_FRAMES));
     }
 
     @Test
     void isUnconfirmedIfOtherTimesDoNotShowIt() {
         assertThat(judgement("sigbus on fork, store", "wrong-result on sleep, mlock"))
-                .isInstanceOfSatisfying(Judgement.Unconfirmed.class, doubt -> assertThat(doubt.why()).isEqualTo(Judgement.Reason.DEPENDS_ON_TIMING));
+                .isInstanceOfSatisfying(
+                        Judgement.Unconfirmed.class,
+                        doubt -> assertThat(doubt.why()).isEqualTo(Judgement.Reason.DEPENDS_ON_TIMING));
     }
 }

@@ -4,11 +4,10 @@ import static dev.pagetwin.checker.kernel.triage.JudgeTest.finding;
 import static dev.pagetwin.checker.kernel.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Collectors;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,16 +42,20 @@ class TimingTest {
             lost-data on madvise.pageout race=1, read; leak pins on store; shift 2 | leaked pins, lost data
             """)
     void anyOtherFailureCounts(String kernel, String titles) {
-        assertThat(titles(kernel, finding("panic f on madvise.pageout race=1", PROGRAM))).isEqualTo(titles);
+        assertThat(titles(kernel, finding("panic f on madvise.pageout race=1", PROGRAM)))
+                .isEqualTo(titles);
     }
 
     @Test
     void aFailureOfAnEarlierProgramCounts() {
         Finding recorded = finding("panic f on mmap", Program.parse("setup; mmap"));
-        assertThat(titles("lost-data on read", new Finding(List.of(PROGRAM), recorded.program(), recorded.failure()))).isEqualTo("lost data");
+        assertThat(titles("lost-data on read", new Finding(List.of(PROGRAM), recorded.program(), recorded.failure())))
+                .isEqualTo("lost data");
     }
 
     private static String titles(String kernel, Finding recorded) {
-        return Timing.replay(runner(kernel), recorded).failures().stream().map(one -> one.failure().title()).collect(Collectors.joining(", "));
+        return Timing.replay(runner(kernel), recorded).failures().stream()
+                .map(one -> one.failure().title())
+                .collect(Collectors.joining(", "));
     }
 }

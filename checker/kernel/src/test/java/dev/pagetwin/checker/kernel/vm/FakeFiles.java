@@ -70,6 +70,9 @@ final class FakeFiles {
     }
 
     private static FakeVm.Message message(Protocol.Message type, int index, long value) {
-        return new FakeVm.Message(type, index, Protocol.buffer(new byte[Long.BYTES]).putLong(value).array());
+        return new FakeVm.Message(
+                type,
+                index,
+                Protocol.buffer(new byte[Long.BYTES]).putLong(value).array());
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import java.util.Collections;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
@@ -12,6 +11,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -243,7 +243,11 @@ public final class FakeVm implements Vm {
     private static Observation spoiled(Observation seen, Effect effect) {
         return switch (effect) {
             case WRONG_RESULT -> new Observation(-EINVAL, seen.pages());
-            case SIGBUS -> new Observation(0, Collections.nCopies(seen.pages().size(), new Observation.Access(Observation.Fault.SIGBUS, Content.ZERO)));
+            case SIGBUS ->
+                new Observation(
+                        0,
+                        Collections.nCopies(
+                                seen.pages().size(), new Observation.Access(Observation.Fault.SIGBUS, Content.ZERO)));
             case LOST_DATA -> reading(seen, 0);
             case WRONG_DATA -> reading(seen, Protocol.STALE_DATA);
             default -> seen;

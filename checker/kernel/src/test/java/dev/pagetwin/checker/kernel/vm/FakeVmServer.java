@@ -114,7 +114,8 @@ public final class FakeVmServer implements AutoCloseable {
                 case RUN -> send(vm.answerRun(readProgram(calls), profile, argument));
                 case SETTLE, SCRIBBLE -> send(vm.answerSettle());
                 case READ ->
-                    send(files.read(vm,
+                    send(files.read(
+                            vm,
                             StandardCharsets.US_ASCII.decode(request).toString().trim()));
                 case SAVE -> vm.save();
                 case RESTORE -> {

@@ -81,7 +81,9 @@ public final class BuildCache implements Closeable {
     }
 
     private List<Path> entries(Kind... kinds) {
-        return Stream.of(kinds).flatMap(kind -> Directories.directories(directory(kind)).stream()).toList();
+        return Stream.of(kinds)
+                .flatMap(kind -> Directories.directories(directory(kind)).stream())
+                .toList();
     }
 
     /** The directory of an entry, which need not exist yet. No process evicts it before {@link #close}. */
@@ -192,7 +194,8 @@ public final class BuildCache implements Closeable {
     void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             Files.createDirectories(directory(Kind.TRASH));
-            Directories.delete(Files.move(directory, use(Kind.TRASH, UUID.randomUUID().toString())));
+            Directories.delete(
+                    Files.move(directory, use(Kind.TRASH, UUID.randomUUID().toString())));
         }
     }
 

@@ -48,7 +48,8 @@ final class BuildProgress {
      */
     Consumer<List<String>> compiling(Path tree, List<String> objects) {
         Map<String, Long> work = new HashMap<>();
-        objects.forEach(stem -> work.put(stem, work(stem, tree.resolve(stem + ".c").toFile().length())));
+        objects.forEach(stem ->
+                work.put(stem, work(stem, tree.resolve(stem + ".c").toFile().length())));
         long start = System.nanoTime();
         return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
     }
@@ -59,9 +60,11 @@ final class BuildProgress {
     }
 
     void compiled(Map<String, Long> work, List<String> started, double seconds) {
-        List<String> begun = started.stream().filter(work::containsKey).distinct().toList();
+        List<String> begun =
+                started.stream().filter(work::containsKey).distinct().toList();
         long all = work.values().stream().mapToLong(Long::longValue).sum() + LINK_WORK;
-        long done = begun.stream().mapToLong(stem -> work.getOrDefault(stem, 0L)).sum();
+        long done =
+                begun.stream().mapToLong(stem -> work.getOrDefault(stem, 0L)).sum();
         String what = begun.size() == work.size() ? "linking" : "compiling file " + begun.size() + " of " + work.size();
         if (seconds >= MEASURING_SECONDS && done > 0) {
             long left = (long) Math.ceil(seconds * (all - done) / done);

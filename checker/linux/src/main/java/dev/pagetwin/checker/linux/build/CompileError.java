@@ -13,7 +13,8 @@ public final class CompileError extends BadInput {
     private final transient Set<String> sources;
 
     CompileError(String reason, Path log, List<String> output, Set<String> sources) {
-        super(Stream.concat(Stream.of("the kernel does not build" + reason + "; full output in " + log), output.stream())
+        super(Stream.concat(
+                        Stream.of("the kernel does not build" + reason + "; full output in " + log), output.stream())
                 .toList());
         this.sources = sources;
     }

@@ -27,7 +27,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
         Set<String> sources = new TreeSet<>();
-        Warning.added(before, after).forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
+        Warning.added(before, after)
+                .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
         sources.retainAll(base.inputs());
         if (!sources.isEmpty()) {
             // The shortcuts of cached-headers may have hidden these warnings in the base.
@@ -45,7 +46,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         } catch (CompileError hiddenByTheShortcuts) {
             // The compiler has still given its warnings.
         }
-        List<String> objects = sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
+        List<String> objects =
+                sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
         return String.join("\n", make.workspace().warnings(objects));
     }
 
@@ -58,7 +60,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         String key = base.directory().toString();
         for (int i = 0; i < patches.size() - 1; i++) {
             sources.add(sources(i, includers));
-            key = Digest.of(key, builds.job(patches.get(i).after()).sources().digest(), sources.get(i).toString());
+            key = Digest.of(
+                    key,
+                    builds.job(patches.get(i).after()).sources().digest(),
+                    sources.get(i).toString());
             results.add(cache.result(key));
         }
         builds.inScratch(() -> results.stream().allMatch(Files::exists), locked -> {
@@ -82,7 +87,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private Set<String> sources(int index, Map<String, String> includers) throws IOException {
         Series series = jobs.series();
         Overlay version = series.patches().get(index).after();
-        Set<String> paths = jobs.changed(index == 0 ? series.base() : series.patches().get(index - 1).after(), version);
+        Set<String> paths = jobs.changed(
+                index == 0 ? series.base() : series.patches().get(index - 1).after(), version);
         if (!paths.stream().allMatch(Jobs::isSource)) {
             paths.addAll(jobs.changed(version, series.patched()));
         }
@@ -102,7 +108,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         Map<String, String> includers = new HashMap<>();
         for (String path : new TreeSet<>(patched.inputs())) {
             if (path.endsWith(".c")) {
-                String text = Snapshot.read(jobs.tree(), jobs.series().patched(), path).text();
+                String text = Snapshot.read(jobs.tree(), jobs.series().patched(), path)
+                        .text();
                 for (Matcher include = INCLUDE.matcher(text); include.find(); ) {
                     String name = String.valueOf(include.group(1));
                     includers.put(name, path);
@@ -117,8 +124,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         List<Series.Patch> patches = jobs.series().patches();
         int number = index + 1;
         try {
-            SeriesBuilds.Configured version = builds.configure(builds.job(patches.get(index).after()), sources);
-            boolean sameRules = version.sameRules() && version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
+            SeriesBuilds.Configured version =
+                    builds.configure(builds.job(patches.get(index).after()), sources);
+            boolean sameRules =
+                    version.sameRules() && version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
             int files = version.make().parse(sameRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());
         } catch (CompileError e) {

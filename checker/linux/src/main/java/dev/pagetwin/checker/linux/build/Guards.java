@@ -58,7 +58,10 @@ public final class Guards {
                 .flatMap(line -> {
                     Formula guard = ofLine(file, line);
                     return unit.words().contains("IS_ENABLED")
-                            ? Stream.of(guard, new Formula.All(List.of(guard, named(unit.words().toString(), true))))
+                            ? Stream.of(
+                                    guard,
+                                    new Formula.All(
+                                            List.of(guard, named(unit.words().toString(), true))))
                             : Stream.of(guard);
                 });
     }
@@ -142,7 +145,8 @@ public final class Guards {
             }
             if (line.matches("(ifn?(def|eq)|else)\\b.*")) {
                 open.push(line.matches("ifdef.*|ifeq.*, *y\\)") ? named(line, true) : Formula.TRUE);
-            } else if (rule.matches() && List.of(String.valueOf(rule.group(4)).split("\\s+")).contains(entry)) {
+            } else if (rule.matches()
+                    && List.of(String.valueOf(rule.group(4)).split("\\s+")).contains(entry)) {
                 list = String.valueOf(rule.group(1));
                 List<Formula> way = new ArrayList<>(open);
                 way.add(named(String.valueOf(rule.group(2)), true));

@@ -217,7 +217,8 @@ public final class Kconfig {
             // With allnoconfig, a prompt hides the defaults.
             Optional<Set<String>> asked = any(option, true)
                     .solve(one -> switchesFor(one, known, allowed))
-                    .map(others -> Stream.concat(others.stream(), Stream.of(option)).collect(Collectors.toSet()));
+                    .map(others ->
+                            Stream.concat(others.stream(), Stream.of(option)).collect(Collectors.toSet()));
             known.put(option, asked.or(() -> any(option, false).solve(one -> switchesFor(one, known, allowed))));
         }
         return known.getOrDefault(option, Optional.empty());

@@ -95,7 +95,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** As {@link #image}, if nothing but the text of these C files has changed since the last Image was made. */
     int relink(Set<String> edited) throws IOException {
         MakeOutput output = run(List.of(), recorded("--relink", edited), "compiling the changed files");
-        return output.status() == NOT_RECORDED ? image(edited) : require(output).started().size();
+        return output.status() == NOT_RECORDED
+                ? image(edited)
+                : require(output).started().size();
     }
 
     /**
@@ -241,7 +243,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     private List<String> recorded(String mode, Set<String> files) {
-        Stream<String> program = Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
+        Stream<String> program =
+                Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
         return Stream.concat(program, files.stream()).toList();
     }
 
@@ -268,7 +271,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Saves a log under a name that no other output gets. */
     private Path keep(MakeOutput output) throws IOException {
-        Path log = workspace.cache().use(BuildCache.Kind.LOGS, Digest.of(output.text())).resolve("make.log");
+        Path log = workspace
+                .cache()
+                .use(BuildCache.Kind.LOGS, Digest.of(output.text()))
+                .resolve("make.log");
         StateFiles.write(log, output.text());
         return log;
     }

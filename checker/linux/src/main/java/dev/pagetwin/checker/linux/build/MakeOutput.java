@@ -24,7 +24,8 @@ record MakeOutput(String text, int status) {
     private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
             + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
-    private static final Pattern SOURCE_ERROR = Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
+    private static final Pattern SOURCE_ERROR =
+            Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
 
     /** What no source file is to blame for. gcc quotes source lines behind a bar. */
     private static final Pattern HOST_ERROR = Pattern.compile("(?m)^(bwrap: |(?![ \\d]*\\|).*("
@@ -48,7 +49,10 @@ record MakeOutput(String text, int status) {
     }
 
     private List<String> groups(Pattern pattern) {
-        return pattern.matcher(text).results().map(match -> String.valueOf(match.group(1))).toList();
+        return pattern.matcher(text)
+                .results()
+                .map(match -> String.valueOf(match.group(1)))
+                .toList();
     }
 
     /** Whether more went wrong than that files were skipped or only parsed. */
@@ -75,8 +79,11 @@ record MakeOutput(String text, int status) {
 
     /** Starts just before the first error, and cuts none short. */
     private List<String> errors() {
-        List<String> lines = text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
-        int[] errors = IntStream.range(0, lines.size()).filter(i -> lines.get(i).contains("error: ")).toArray();
+        List<String> lines =
+                text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
+        int[] errors = IntStream.range(0, lines.size())
+                .filter(i -> lines.get(i).contains("error: "))
+                .toArray();
         int from = errors.length == 0 ? 0 : Math.max(0, errors[0] - CONTEXT_LINES);
         int[] later = IntStream.of(errors).filter(i -> i >= from + ENOUGH_LINES).toArray();
         List<String> shown = new ArrayList<>(lines.subList(from, later.length == 0 ? lines.size() : later[0]));

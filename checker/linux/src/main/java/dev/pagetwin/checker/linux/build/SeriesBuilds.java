@@ -154,8 +154,11 @@ final class SeriesBuilds {
         NeededOptions needed = new NeededOptions(jobs.tree(), series, patched.config(), patched.added());
         Path answer = cache.result(Digest.of(lineage, needed.key()));
         Directories.Work choose = locked -> {
-            Configurator configurator = new Configurator(configure(patched, Set.of()).make(), patched.config());
-            StateFiles.write(answer, String.join("\n", configurator.choose(patched.sources().files(), needed)));
+            Configurator configurator =
+                    new Configurator(configure(patched, Set.of()).make(), patched.config());
+            StateFiles.write(
+                    answer,
+                    String.join("\n", configurator.choose(patched.sources().files(), needed)));
         };
         try {
             inScratch(() -> !needed.possible() || Files.exists(answer), choose);
@@ -266,8 +269,10 @@ final class SeriesBuilds {
         }
         Path config = workspace.objects().resolve(".config");
         String before = StateFiles.read(config);
-        List<String> notes = new Configurator(make, job.config()).configure(job.sources().files(), job.added());
-        boolean same = before.equals(StateFiles.read(config)) && job.sources().files().keySet().containsAll(edited);
+        List<String> notes =
+                new Configurator(make, job.config()).configure(job.sources().files(), job.added());
+        boolean same = before.equals(StateFiles.read(config))
+                && job.sources().files().keySet().containsAll(edited);
         return new Configured(make, notes, edited, same);
     }
 
@@ -280,7 +285,8 @@ final class SeriesBuilds {
                     && version.sameRules()
                     && edited.size() <= FEW_FILES
                     && edited.stream().allMatch(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
-            int compiled = relink ? version.make().relink(edited) : version.make().image(suspects(job));
+            int compiled =
+                    relink ? version.make().relink(edited) : version.make().image(suspects(job));
             workspace.active().set(State.BUILT, job.key());
             // Another run may be booting it.
             if (!Checksums.intact(kernel(job))) {

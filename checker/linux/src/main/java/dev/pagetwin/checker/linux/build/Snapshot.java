@@ -180,8 +180,9 @@ final class Snapshot {
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!isProduct(file.getKey(), stamps)) {
                 progress.checkStop();
-                String digest = fresh.containsKey(file.getKey()) ? fresh.get(file.getKey()) : known.get(file.getValue());
- if (digest == null) {
+                String digest =
+                        fresh.containsKey(file.getKey()) ? fresh.get(file.getKey()) : known.get(file.getValue());
+                if (digest == null) {
                     digest = digest(read(tree, Overlay.NONE, file.getKey()));
                 }
                 current.put(file.getValue(), digest);
@@ -201,7 +202,11 @@ final class Snapshot {
             progress.checkStop();
             List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
-            for (String line : new Subprocess(command).in(tree).run(index, Duration.ofMinutes(30)).out().split("\0")) {
+            for (String line : new Subprocess(command)
+                    .in(tree)
+                    .run(index, Duration.ofMinutes(30))
+                    .out()
+                    .split("\0")) {
                 String[] fields = line.split("  ", 2);
                 if (fields.length == 2) {
                     digests.put(fields[1], kind(tree.resolve(fields[1])).name().charAt(0) + Digest.ofSha256(fields[0]));
@@ -244,9 +249,7 @@ final class Snapshot {
         if (!Files.isRegularFile(file)) {
             return new Overlay.Entry(Overlay.Kind.DELETED, "");
         }
-        return new Overlay.Entry(
-kind(file),
-                Files.readString(file, ISO_8859_1));
+        return new Overlay.Entry(kind(file), Files.readString(file, ISO_8859_1));
     }
 
     private static String digest(Overlay.Entry entry) {

@@ -112,7 +112,8 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** The number of lines that only one of the texts has. */
     private static long distance(String one, String other) {
-        return 2 * (one + other).lines().distinct().count() - (one + other).lines().count();
+        return 2 * (one + other).lines().distinct().count()
+                - (one + other).lines().count();
     }
 
     /**
@@ -122,7 +123,8 @@ record Workspace(BuildCache cache, Path directory) {
     void useSeries(ObjectSet base, String lineage, Set<String> changed) throws IOException {
         park();
         ObjectSet series = set("series");
-        if (!series.get(State.LINEAGE).equals(lineage) || series.get(State.CHANGED).lines().noneMatch(changed::contains)) {
+        if (!series.get(State.LINEAGE).equals(lineage)
+                || series.get(State.CHANGED).lines().noneMatch(changed::contains)) {
             copy(base, series);
             series.set(State.LINEAGE, lineage);
         }
@@ -303,7 +305,8 @@ record Workspace(BuildCache cache, Path directory) {
     List<String> warnings(List<String> targets) throws IOException {
         Map<String, String> lines = new LinkedHashMap<>();
         for (String target : targets) {
-            String output = StateFiles.read(objects().resolve(target + ".warnings")).replace(source() + "/", "");
+            String output =
+                    StateFiles.read(objects().resolve(target + ".warnings")).replace(source() + "/", "");
             Warning.in(target, output).forEach(warning -> lines.putIfAbsent(warning.text(), warning.line()));
         }
         return List.copyOf(lines.values());
@@ -320,7 +323,9 @@ record Workspace(BuildCache cache, Path directory) {
         Map<String, String> known = StateFiles.readMap(active().file(State.INPUTS));
         Map<String, String> current = new HashMap<>();
         for (List<Path> files : records.values()) {
-            String key = Digest.of(files.stream().map(file -> file + " " + file.toFile().lastModified()).collect(Collectors.joining()));
+            String key = Digest.of(files.stream()
+                    .map(file -> file + " " + file.toFile().lastModified())
+                    .collect(Collectors.joining()));
             String inputs = known.get(key);
             current.put(key, inputs == null ? String.join("\n", sourcesIn(files)) : inputs);
         }

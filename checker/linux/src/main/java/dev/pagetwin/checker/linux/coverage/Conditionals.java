@@ -117,7 +117,8 @@ record Conditionals(SourceFile file, List<Arm> arms) {
     /** Why the place just before this line was left out: the outermost arm decides. */
     Probe absence(int line) {
         return excluding(line)
-                .map(arm -> Probe.absent(arm.fallback ? Reason.Kind.ELSE : Reason.Kind.IFDEF, Guards.ofLine(file, line)))
+                .map(arm ->
+                        Probe.absent(arm.fallback ? Reason.Kind.ELSE : Reason.Kind.IFDEF, Guards.ofLine(file, line)))
                 .orElse(Probe.NO_CODE);
     }
 

@@ -65,7 +65,7 @@ public record CoverageGate(int failUnder) {
                     + Phrases.count(lines, "line") + " that never ran";
         }
         List<String> functions = report.gaps().stream()
-                .filter(Gap::wholeFunction)
+                .filter(gap -> gap.wholeFunction() && !isNewBranch(gap, report))
                 .map(gap -> gap.function() + "()")
                 .distinct()
                 .toList();
@@ -81,6 +81,16 @@ public record CoverageGate(int failUnder) {
         return 100L * report.count(Status.RAN) < (long) failUnder * report.counted()
                 ? "only " + report.linesRan() + ", less than " + failUnder + "%"
                 : "";
+    }
+
+    /** A helper that only a changed condition keeps from running counts by its lines, as it would inside that branch. */
+    private static boolean isNewBranch(Gap gap, CoverageReport report) {
+        Condition condition = gap.condition();
+        return condition != null
+                && report.lines().stream()
+                        .anyMatch(line -> !line.deleted()
+                                && line.path().equals(condition.path())
+                                && line.number() == condition.line());
     }
 
     private static List<Knob> guards(CoverageReport report) {
@@ -102,8 +112,7 @@ public record CoverageGate(int failUnder) {
                 add(
                         lines,
                         "  depends on: ",
-                        String.join(
-                                ", ", gap.knobs().stream().map(Knob::name).toList()));
+                        String.join(", ", gap.knobs().stream().map(Knob::name).toList()));
             }
         }
         guards(report).stream()

@@ -91,11 +91,12 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
     public List<String> places(Status status) {
         return group(line -> line.status() == status, line -> line.reason().text()).stream()
-                .map(lines ->
-                        (status == Status.FOLDED ? status.text() : lines.get(0).reason().text()) + ": "
-                                + group(lines, ChangedLine::file).stream()
-                                        .map(ChangedLine::location)
-                                        .collect(Collectors.joining(", ")))
+                .map(lines -> (status == Status.FOLDED
+                                ? status.text()
+                                : lines.get(0).reason().text()) + ": "
+                        + group(lines, ChangedLine::file).stream()
+                                .map(ChangedLine::location)
+                                .collect(Collectors.joining(", ")))
                 .toList();
     }
 
@@ -188,7 +189,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         JsonObject lines = new JsonObject();
         hunk.lines()
                 .forEach(line -> lines.addProperty(
-                        (line.deleted() ? "-" : "") + line.number(), line.status().text()));
+                        (line.deleted() ? "-" : "") + line.number(),
+                        line.status().text()));
         json.add("lines", lines);
         return json;
     }

@@ -24,7 +24,8 @@ public final class DeletedLines {
             HunkCoverage now = added.get(i);
             HunkCoverage was = deleted.get(i);
             // A line that is rewritten counts by its new text, and a function that is gone by the calls to it.
-            if (!was.deletion() && (now.deletion() || was.lines().size() > now.lines().size())) {
+            if (!was.deletion()
+                    && (now.deletion() || was.lines().size() > now.lines().size())) {
                 counted.addAll(was.lines().stream().filter(forth::hasFunctionOf).toList());
             }
         }
@@ -32,9 +33,11 @@ public final class DeletedLines {
 
     /** The instructions of those that have not run, if the base has run these. */
     public BitSet missed(BitSet ran) {
-        return counted.isEmpty() ? new BitSet() : back.instructions(back.measure(ran).lines().stream()
-                .filter(line -> line.status() == Status.NEVER_RAN && counts(line))
-                .toList());
+        return counted.isEmpty()
+                ? new BitSet()
+                : back.instructions(back.measure(ran).lines().stream()
+                        .filter(line -> line.status() == Status.NEVER_RAN && counts(line))
+                        .toList());
     }
 
     /** Runs programs on the base until all have run, and adds the instructions to {@code ran}. */
@@ -47,9 +50,12 @@ public final class DeletedLines {
         // Each change of the boot settings may cost a boot.
         List<Program> ordered = programs.stream()
                 .distinct()
-                .sorted(Comparator.comparing(one -> Runner.bootSettings(one.setup()).toString()))
+                .sorted(Comparator.comparing(
+                        one -> Runner.bootSettings(one.setup()).toString()))
                 .toList();
-        for (int i = 0; i < ordered.size() && !missed.isEmpty() && !context.stop().requested(); i++) {
+        for (int i = 0;
+                i < ordered.size() && !missed.isEmpty() && !context.stop().requested();
+                i++) {
             context.progress().at("running the deleted lines on the base", i, ordered.size());
             base.run(List.of(), ordered.get(i), false);
             ran.or(base.coverage());
@@ -58,7 +64,8 @@ public final class DeletedLines {
     }
 
     private boolean counts(ChangedLine line) {
-        return counted.stream().anyMatch(one -> one.number() == line.number() && one.path().equals(line.path()));
+        return counted.stream()
+                .anyMatch(one -> one.number() == line.number() && one.path().equals(line.path()));
     }
 
     /** Puts them in place of the code around them, given the instructions that the base has run. */
@@ -68,7 +75,12 @@ public final class DeletedLines {
         }
         CoverageReport old = back.measure(ran);
         List<HunkCoverage> hunks = IntStream.range(0, report.hunks().size())
-                .mapToObj(i -> report.hunks().get(i).withDeleted(old.hunks().get(i).deletion() ? List.of() : deleted(old.hunks().get(i).lines())))
+                .mapToObj(i -> report.hunks()
+                        .get(i)
+                        .withDeleted(
+                                old.hunks().get(i).deletion()
+                                        ? List.of()
+                                        : deleted(old.hunks().get(i).lines())))
                 .toList();
         return report.with(
                 hunks,
@@ -86,8 +98,11 @@ public final class DeletedLines {
         Reason reason = Reason.of(Reason.Kind.NO_BASE, List.of());
         return report.with(
                 report.hunks().stream()
-                        .map(hunk -> hunk.map(line ->
-                                hunk.deletion() && line.ran() && !line.function().isEmpty() ? line.because(reason) : line))
+                        .map(hunk -> hunk.map(line -> hunk.deletion()
+                                        && line.ran()
+                                        && !line.function().isEmpty()
+                                ? line.because(reason)
+                                : line))
                         .toList(),
                 List.of());
     }

@@ -21,7 +21,8 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
     }
 
     HunkCoverage without(Set<ChangedLine> some) {
-        return new HunkCoverage(file, hunk, lines.stream().filter(line -> !some.contains(line)).toList(), deletion);
+        return new HunkCoverage(
+                file, hunk, lines.stream().filter(line -> !some.contains(line)).toList(), deletion);
     }
 
     HunkCoverage withDeleted(List<ChangedLine> deleted) {
@@ -59,7 +60,8 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         ChangedLine worst =
                 lines.stream().min(Comparator.comparing(ChangedLine::status)).orElseThrow();
         return switch (worst.status()) {
-            case NOT_BUILT, EXEMPT -> worst.status().text() + " (" + worst.reason().text() + ")";
+            case NOT_BUILT, EXEMPT ->
+                worst.status().text() + " (" + worst.reason().text() + ")";
             case FOLDED -> "folded: cannot tell whether it ran";
             case NEVER_RAN, RAN -> around ? "surrounding code never ran" : "never ran";
         };

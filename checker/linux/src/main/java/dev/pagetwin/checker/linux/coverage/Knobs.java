@@ -44,7 +44,8 @@ final class Knobs {
         boolean names(String handler) {
             return words.contains(handler)
                     || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
-                    || kind == Kind.SYSFS && List.of(name + "_show", name + "_store").contains(handler);
+                    || kind == Kind.SYSFS
+                            && List.of(name + "_show", name + "_store").contains(handler);
         }
     }
 
@@ -176,16 +177,16 @@ final class Knobs {
         List<SourceFunction> handlers = file.functions().stream()
                 .filter(function -> named.contains(function.name()))
                 .toList();
-        boolean writable =
-                switch (declaration.kind) {
-                    // The mode of a parameter is that of its file; the command line can always set it.
-                    case MODULE_PARAMETER, BOOT_PARAMETER -> true;
-                    case CGROUP -> declaration.words.stream().anyMatch(word -> word.matches("write(_[us]64)?"));
-                    default -> declaration.words.stream().noneMatch(READ_ONLY.asMatchPredicate());
-                };
+        boolean writable = switch (declaration.kind) {
+            // The mode of a parameter is that of its file; the command line can always set it.
+            case MODULE_PARAMETER, BOOT_PARAMETER -> true;
+            case CGROUP -> declaration.words.stream().anyMatch(word -> word.matches("write(_[us]64)?"));
+            default -> declaration.words.stream().noneMatch(READ_ONLY.asMatchPredicate());
+        };
         List<SourceFunction> writers = handlers.stream()
                 .filter(one -> writable
-                        && (!READER.matcher(one.name()).matches() || WRITER.matcher(one.name()).matches()))
+                        && (!READER.matcher(one.name()).matches()
+                                || WRITER.matcher(one.name()).matches()))
                 .toList();
         String prefix = declaration.kind == Kind.MODULE_PARAMETER ? module(file) : "";
         return new Knob(

@@ -103,7 +103,8 @@ public final class PatchCoverage {
     boolean hasFunctionOf(ChangedLine line) {
         return line.function().isEmpty()
                 ? line.path().endsWith(".S")
-                : tree.file(line.path()).functions().stream().anyMatch(one -> one.name().equals(line.function()));
+                : tree.file(line.path()).functions().stream()
+                        .anyMatch(one -> one.name().equals(line.function()));
     }
 
     BitSet instructions(List<ChangedLine> lines) {
@@ -187,7 +188,8 @@ public final class PatchCoverage {
         Reachability reachability = new Reachability(tree, table, probes, ran, this::opened);
         List<HunkCoverage> hunks = lines(ran).hunks().stream()
                 .map(hunk -> hunk.map(line -> behindKnob(line, conditions) ? line.because(Reason.NONE) : line))
-                .map(hunk -> hunk.map(line -> unreachable(line, reachability).map(line::because).orElse(line)))
+                .map(hunk -> hunk.map(line ->
+                        unreachable(line, reachability).map(line::because).orElse(line)))
                 .toList();
         List<ChangedLine> missed = hunks.stream()
                 .flatMap(hunk -> hunk.lines().stream())
@@ -221,7 +223,8 @@ public final class PatchCoverage {
                         .distinct()
                         .filter(SourceFile::isSource)
                         .noneMatch(path -> tree.before(path).words().contains(function.name())
-                                || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, function.name())));
+                                || tree.file(path).units().stream()
+                                        .anyMatch(unit -> Reachability.uses(unit, function.name())));
     }
 
     /** A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run. */
@@ -265,8 +268,8 @@ public final class PatchCoverage {
     private ChangedLine measure(String path, Site site, BitSet ran) {
         String function = function(path, site.line).map(SourceFunction::name).orElse("");
         Probe probe = site.probe;
-        ChangedLine line =
-                new ChangedLine(path, site.line, function, site.folded ? Status.FOLDED : Status.RAN, Reason.NONE, false);
+        ChangedLine line = new ChangedLine(
+                path, site.line, function, site.folded ? Status.FOLDED : Status.RAN, Reason.NONE, false);
         if (probe.built()) {
             return probe.ran(ran) ? line : line.because(Reason.NONE);
         }

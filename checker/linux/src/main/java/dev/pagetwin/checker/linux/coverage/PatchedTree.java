@@ -71,10 +71,12 @@ final class PatchedTree {
 
     /** Why code has no instruction. If its guard holds, that is what the probe says. */
     Reason reason(Probe absent) {
-        return reasons.computeIfAbsent(absent, probe -> probe.guard()
-                .lacks(this::defined)
-                .map(off -> off.isEmpty() ? Reason.of(probe.missing(), off) : reason(probe, off))
-                .orElse(Reason.of(Reason.Kind.ELSE, List.of())));
+        return reasons.computeIfAbsent(
+                absent,
+                probe -> probe.guard()
+                        .lacks(this::defined)
+                        .map(off -> off.isEmpty() ? Reason.of(probe.missing(), off) : reason(probe, off))
+                        .orElse(Reason.of(Reason.Kind.ELSE, List.of())));
     }
 
     private Reason reason(Probe probe, Set<String> off) {
@@ -93,7 +95,8 @@ final class PatchedTree {
             return options.contains(name);
         }
         return inputs.stream()
-                .filter(path -> path.startsWith("arch/arm64/include/") && text(path).contains(name))
+                .filter(path ->
+                        path.startsWith("arch/arm64/include/") && text(path).contains(name))
                 .flatMap(path -> file(path).units().stream())
                 .anyMatch(unit -> unit.name().equals(name) && unit.words().contains("define"));
     }

@@ -69,15 +69,19 @@ final class Reachability {
 
         boolean reaches(SourceFunction function) {
             Set<Integer> code = table.instructions(function.path(), function.first(), function.last());
-            return code.isEmpty() ? used(function.name(), tree.file(function.path()), function.local(), false) : reaches(code);
+            return code.isEmpty()
+                    ? used(function.name(), tree.file(function.path()), function.local(), false)
+                    : reaches(code);
         }
 
         boolean reaches(Set<Integer> instructions) {
-            if (instructions.stream().anyMatch(one -> ran.get(one) || tree.references().at(one).isEmpty())) {
+            if (instructions.stream()
+                    .anyMatch(one -> ran.get(one) || tree.references().at(one).isEmpty())) {
                 return true;
             }
             List<References.Node> found = new ArrayList<>();
-            instructions.forEach(one -> tree.references().at(one).filter(seen::add).ifPresent(found::add));
+            instructions.forEach(
+                    one -> tree.references().at(one).filter(seen::add).ifPresent(found::add));
             for (int i = 0; i < found.size(); i++) {
                 if (!ran.get(found.get(i).first, found.get(i).end).isEmpty()) {
                     return true;
@@ -155,6 +159,7 @@ final class Reachability {
         return at >= 0
                 && !unit.name().equals(name)
                 && !unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)
-                && (!unit.is(Unit.Kind.DECLARATION) || unit.words().subList(0, at).contains("("));
+                && (!unit.is(Unit.Kind.DECLARATION)
+                        || unit.words().subList(0, at).contains("("));
     }
 }

@@ -47,7 +47,12 @@ final class References {
     static References of(Build build, Toolchain tools) {
         References references = new References();
         NavigableMap<Long, String[]> symbols = new TreeMap<>();
-        String listing = tools.run(build.directory(), "nm", "--defined-only", build.vmlinux().toString()).out();
+        String listing = tools.run(
+                        build.directory(),
+                        "nm",
+                        "--defined-only",
+                        build.vmlinux().toString())
+                .out();
         for (String line : listing.split("\n")) {
             String[] row = line.split(" ");
             if (row.length == 3 && row[0].startsWith("ffff")) {
@@ -86,7 +91,9 @@ final class References {
     private void decode(Node function, long start, ByteBuffer image) {
         Set<Long> pages = new HashSet<>();
         Set<Integer> offsets = new HashSet<>();
-        for (long pc = start; pc < start + (long) Integer.BYTES * (function.end - function.first); pc += Integer.BYTES) {
+        for (long pc = start;
+                pc < start + (long) Integer.BYTES * (function.end - function.first);
+                pc += Integer.BYTES) {
             int word = image.getInt((int) (pc - text));
             long distance = word << 8 >> 13 << 2 | word >> 29 & 3;
             if ((word & 0x7c000000) == 0x14000000) { // B, BL

@@ -43,8 +43,8 @@ public final class Matrix {
                         .ifPresent(difference -> changed.put(one, difference.toString()));
             }
         }
-        shown.forEach(one -> byState.computeIfAbsent(one.from(), any -> new ArrayList<>())
-                        .add(one));
+        shown.forEach(one ->
+                byState.computeIfAbsent(one.from(), any -> new ArrayList<>()).add(one));
     }
 
     /** Only the transitions that are {@code shown} get a cell. */

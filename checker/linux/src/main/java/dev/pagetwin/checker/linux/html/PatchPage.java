@@ -3,18 +3,17 @@ package dev.pagetwin.checker.linux.html;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.pagetwin.checker.export.RunReport;
-import dev.pagetwin.checker.target.TestResult;
-import java.nio.file.Path;
 import com.google.gson.JsonObject;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.html.Templates;
-import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -49,8 +48,15 @@ public record PatchPage(
         model.put("title", verdict);
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         // One bug fails many replayed files, and only the first has a counterexample of its own.
-        model.put("problems", problems.stream().filter(this::leads).map(PatchPage::test).toList());
-        model.put("others", problems.stream().filter(test -> !leads(test)).map(PatchPage::test).toList());
+        model.put(
+                "problems",
+                problems.stream().filter(this::leads).map(PatchPage::test).toList());
+        model.put(
+                "others",
+                problems.stream()
+                        .filter(test -> !leads(test))
+                        .map(PatchPage::test)
+                        .toList());
         model.put("otherCount", problems.stream().filter(test -> !leads(test)).count());
         model.put("header", header);
         model.put("changes", changes.stream().map(PatchPage::test).toList());
@@ -59,7 +65,11 @@ public record PatchPage(
         model.put("complete", complete);
         model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
         model.put("matrix", data == null ? "" : Templates.data(data));
-        model.put("hunks", IntStream.range(0, coverage.hunks().size()).mapToObj(i -> hunk(i, coverage.hunks().get(i))).toList());
+        model.put(
+                "hunks",
+                IntStream.range(0, coverage.hunks().size())
+                        .mapToObj(i -> hunk(i, coverage.hunks().get(i)))
+                        .toList());
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
     }
 
@@ -70,12 +80,18 @@ public record PatchPage(
     private static Map<String, Object> test(TestResult test) {
         Path file = test.counterexample();
         return Map.of(
-                "name", test.name(),
-                "text", test.verdict() == Verdict.PASS ? test.message() : test.text(),
-                "hasLines", !test.detail().isEmpty(),
-                "lines", test.detail().lines().map(PatchPage::expandTabs).toList(),
-                "page", test.html() == null ? "" : RunReport.page(test),
-                "file", file == null ? "" : String.valueOf(file.getFileName()));
+                "name",
+                test.name(),
+                "text",
+                test.verdict() == Verdict.PASS ? test.message() : test.text(),
+                "hasLines",
+                !test.detail().isEmpty(),
+                "lines",
+                test.detail().lines().map(PatchPage::expandTabs).toList(),
+                "page",
+                test.html() == null ? "" : RunReport.page(test),
+                "file",
+                file == null ? "" : String.valueOf(file.getFileName()));
     }
 
     private static Map<String, Object> hunk(int id, HunkCoverage coverage) {
@@ -90,7 +106,9 @@ public record PatchPage(
                 hunk.newLast() + CONTEXT,
                 index + 1 == all.size() ? after.size() : all.get(index + 1).newFirst() - 1);
         Map<Integer, Status> statuses = new HashMap<>();
-        coverage.lines().stream().filter(line -> !line.deleted()).forEach(line -> statuses.put(line.number(), line.status()));
+        coverage.lines().stream()
+                .filter(line -> !line.deleted())
+                .forEach(line -> statuses.put(line.number(), line.status()));
         List<Map<String, String>> rows = new ArrayList<>();
         for (int line = first; line < hunk.newFirst(); line++) {
             rows.add(row("context", "", line, " ", after));

@@ -94,7 +94,8 @@ final class BreadthFirst implements Explorer.Monitor {
     void describe(KernelSummary summary) {
         Journal journal = resumed;
         if (journal != null) {
-            summary.line(Topic.RESUMED, Phrases.count(journal.reused(), "transition") + " were saved for these kernels");
+            summary.line(
+                    Topic.RESUMED, Phrases.count(journal.reused(), "transition") + " were saved for these kernels");
         }
         journals.forEach(one -> Stream.ofNullable(one.problem()).forEach(summary::problem));
     }

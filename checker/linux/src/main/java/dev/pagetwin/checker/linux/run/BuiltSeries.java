@@ -36,7 +36,7 @@ record BuiltSeries(@Nullable Build base, Build patched) {
             summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
             broken.lines().forEach(line -> summary.line(Topic.BASE, line));
             summary.caveat("the base does not build");
-summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
+            summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
             return new BuiltSeries(null, repaired(builder, series, broken));
         }
         OverallProgress.stage(context, 0.2);
@@ -67,8 +67,7 @@ summary.line(Topic.BASE, "without a base, warnings and the patches before the la
 
     private static void report(MiddlePatch patch, Series series, KernelSummary summary) {
         String number = "patch " + patch.number() + "/" + series.patches().size();
- String name = number + " "
-                + series.patches().get(patch.number() - 1).subject();
+        String name = number + " " + series.patches().get(patch.number() - 1).subject();
         if (patch.status() == MiddlePatch.Status.COMPILES) {
             summary.detail(
                     Topic.BUILD,
@@ -77,11 +76,14 @@ summary.line(Topic.BASE, "without a base, warnings and the patches before the la
         }
         boolean broken = patch.status() == MiddlePatch.Status.BROKEN;
         Topic topic = broken ? Topic.BROKEN : Topic.SKIPPED;
- if (broken) {
- summary.caveat(number + " does not compile");
-}
- summary.line(topic, name + (broken ? ": does not compile" : ": not compiled"));
-        List<String> errors = patch.output().stream().filter(line -> line.contains("error: ")).limit(1).toList();
+        if (broken) {
+            summary.caveat(number + " does not compile");
+        }
+        summary.line(topic, name + (broken ? ": does not compile" : ": not compiled"));
+        List<String> errors = patch.output().stream()
+                .filter(line -> line.contains("error: "))
+                .limit(1)
+                .toList();
         for (String line : patch.output()) {
             if (errors.isEmpty() || errors.contains(line)) {
                 summary.line(topic, line);

@@ -1,10 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.triage.Finding;
-import java.nio.file.Path;
-import dev.pagetwin.checker.cex.Counterexamples;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.explore.AimedSearch;
 import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.kernel.explore.CostChange;
@@ -15,6 +13,7 @@ import dev.pagetwin.checker.kernel.explore.Root;
 import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.explore.Transition.Result;
 import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.TestResult;
@@ -22,6 +21,7 @@ import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -59,10 +59,11 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         for (Change change : search.behaviour().changes()) {
             Finding cex = kernels.counterexample(change);
             if (!summary.isNewChange(KernelFailures.name(cex), change.signature())) {
- continue;
- }
+                continue;
+            }
             String culprit = change.inRace() ? "" : policy.culprit().apply(cex, change);
-            TestResult test = TestResult.of(KernelFailures.name(cex), policy.strict() ? Verdict.FAIL : Verdict.PASS, headline(change))
+            TestResult test = TestResult.of(
+                            KernelFailures.name(cex), policy.strict() ? Verdict.FAIL : Verdict.PASS, headline(change))
                     .withSignature(change.signature())
                     .withDetail(String.join("\n", details(change, culprit)));
             Path file = files.path(cex, test.name() + Counterexamples.ENDING);
@@ -79,7 +80,9 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
     private void describeCosts(KernelSummary summary) {
         for (Topic topic : List.of(Topic.COSTLIER, Topic.CHEAPER)) {
-            List<CostChange> costs = search.costs().stream().filter(cost -> cost.dearer() == (topic == Topic.COSTLIER)).toList();
+            List<CostChange> costs = search.costs().stream()
+                    .filter(cost -> cost.dearer() == (topic == Topic.COSTLIER))
+                    .toList();
             List<String> briefly = costs.stream().map(ExploreReport::briefly).toList();
             if (!costs.isEmpty()) {
                 summary.line(topic, Phrases.first(COSTS_SHOWN, briefly));
@@ -89,7 +92,12 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     }
 
     private static String briefly(CostChange cost) {
-        return String.format(Locale.ROOT, "%s (%s, was %,d)", cost.type().text(), Phrases.count(cost.now(), cost.metric().unit()), cost.was());
+        return String.format(
+                Locale.ROOT,
+                "%s (%s, was %,d)",
+                cost.type().text(),
+                Phrases.count(cost.now(), cost.metric().unit()),
+                cost.was());
     }
 
     private void describe(KernelSummary summary) {
@@ -98,13 +106,22 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                 Phrases.count(search.transitions().size(), "transition") + " in "
                         + Phrases.count(search.expanded().size(), "state") + " from "
                         + Phrases.count(search.roots().size(), "root") + ", to depth " + search.depth()
-                        + (aimed ? "" : "; " + Phrases.count(search.states(), "state") + " seen") + (aimed ? " in part" : ""));
+                        + (aimed ? "" : "; " + Phrases.count(search.states(), "state") + " seen")
+                        + (aimed ? " in part" : ""));
         BiConsumer<Topic, String> row = aimed ? summary::detail : summary::line;
         row.accept(Topic.EXPLORED, claim());
         if (kernels.compared() && aimed) {
-            summary.line(Topic.TESTED, String.format(Locale.ROOT, "%,d of them ran the patch, and %,d were compared in full", search.ranPatch(), search.count(Result.COMPARED)));
+            summary.line(
+                    Topic.TESTED,
+                    String.format(
+                            Locale.ROOT,
+                            "%,d of them ran the patch, and %,d were compared in full",
+                            search.ranPatch(),
+                            search.count(Result.COMPARED)));
         }
-        summary.detail(Topic.EXPLORED, "roots: " + search.roots().stream().map(Root::name).collect(Collectors.joining(", ")));
+        summary.detail(
+                Topic.EXPLORED,
+                "roots: " + search.roots().stream().map(Root::name).collect(Collectors.joining(", ")));
         long open = search.transitions().stream().filter(Transition::open).count();
         summary.detail(Topic.EXPLORED, Phrases.count(open, "transition") + " that the specification does not judge");
         row.accept(
@@ -127,16 +144,23 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
         }
         long missed = search.count(Result.MISSED_PATCH);
         if (missed > 0) {
-            summary.detail(Topic.LEFT_OUT, "the effects of " + Phrases.count(missed, "last call") + " that did not run the patch");
+            summary.detail(
+                    Topic.LEFT_OUT,
+                    "the effects of " + Phrases.count(missed, "last call") + " that did not run the patch");
         }
         long capped = search.statistics().get(Exploration.CAPPED);
         if (capped > 0) {
-            summary.detail(Topic.LEFT_OUT,
+            summary.detail(
+                    Topic.LEFT_OUT,
                     "in " + Phrases.count(capped, "call") + ", injected failures after the first "
                             + Exploration.MAX_INJECTIONS);
         }
         count(summary, Topic.LEFT_OUT, search.count(Result.ABANDONED), " that ended early");
-        count(summary, Topic.LEFT_OUT, search.behaviour().timed(), " whose differences depend on timing or on page frames");
+        count(
+                summary,
+                Topic.LEFT_OUT,
+                search.behaviour().timed(),
+                " whose differences depend on timing or on page frames");
         describeFailures(summary);
         search.skippedRoots().forEach((root, reason) -> {
             summary.add(TestResult.of("root " + root, Verdict.SKIP, reason));
@@ -151,7 +175,8 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
             String whose = !allKnown ? "the failures above" : kernels.compared() ? "bugs of the base" : "known bugs";
             summary.line(
                     allKnown ? Topic.KNOWN : Topic.FAILED,
-                    whose + " ended " + Phrases.count(failed, "transition") + (hidden == 0 ? "" : ", " + hidden + " kept private"));
+                    whose + " ended " + Phrases.count(failed, "transition")
+                            + (hidden == 0 ? "" : ", " + hidden + " kept private"));
         }
     }
 
@@ -187,11 +212,13 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                         counts.get(Exploration.PREEMPTED_TWICE),
                         counts.get(Exploration.ON_TWO_CPUS),
                         Phrases.count(counts.get(Exploration.OUTCOMES), "outcome")));
-        summary.detail(Topic.LEFT_OUT,
+        summary.detail(
+                Topic.LEFT_OUT,
                 "the leak check in all but " + Phrases.count(counts.get(Exploration.WHOLE_RACES), "schedule") + "; "
                         + counts.get(Exploration.UNCHECKED_RACES) + " more took a new way");
         if (counts.get(Exploration.UNDECIDED) > 0) {
-            summary.detail(Topic.LEFT_OUT,
+            summary.detail(
+                    Topic.LEFT_OUT,
                     Phrases.count(counts.get(Exploration.UNDECIDED), "outcome")
                             + " of races that the base may not have");
         }
@@ -200,13 +227,15 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private void describeAim(KernelSummary summary) {
         long special = search.roots().stream().filter(Root::special).count();
         if (special > 0) {
-            summary.detail(Topic.LEFT_OUT,
+            summary.detail(
+                    Topic.LEFT_OUT,
                     "at depth 1 in " + Phrases.count(special, "special root") + ", all but "
                             + Phrases.count(search.statistics().get(Exploration.IN_SPECIAL_ROOTS), "call"));
         }
         if (kernels.marked()) {
             describeRaces(summary);
-            summary.detail(Topic.LEFT_OUT,
+            summary.detail(
+                    Topic.LEFT_OUT,
                     "after depth 1, calls not known to reach the patch, except "
                             + String.format(
                                     Locale.ROOT, "%,d", search.statistics().get(Exploration.SAMPLED)));
@@ -216,13 +245,15 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
                     .filter(one -> one.ranPatch() && one.from().depth() >= 0)
                     .forEach(one -> missed.remove(one.from().root().name()));
             if (!missed.isEmpty()) {
-                summary.detail(Topic.LEFT_OUT, "at depth 3, the roots in which no call ran it: " + String.join(", ", missed));
+                summary.detail(
+                        Topic.LEFT_OUT, "at depth 3, the roots in which no call ran it: " + String.join(", ", missed));
             }
         }
         for (Level level : search.levels()) {
             int untouched = level.states() - level.finished() - level.begun();
             if (!level.complete()) {
-                summary.detail(Topic.LEFT_OUT,
+                summary.detail(
+                        Topic.LEFT_OUT,
                         "for the budget, at depth " + level.depth() + ": "
                                 + (level.begun() == 0 ? "" : "some calls in " + Phrases.count(level.begun(), "state"))
                                 + (level.begun() == 0 || untouched == 0 ? "" : ", and ")
@@ -240,7 +271,9 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
     private void leftOutOf(KernelSummary summary, String test, String counter) {
         long kinds = search.statistics().get(counter);
         if (kinds > 0) {
-            summary.detail(Topic.LEFT_OUT, "for the budget: " + test + " in " + Phrases.count(kinds, "kind") + " of transition");
+            summary.detail(
+                    Topic.LEFT_OUT,
+                    "for the budget: " + test + " in " + Phrases.count(kinds, "kind") + " of transition");
         }
     }
 
@@ -385,17 +418,28 @@ record ExploreReport(Exploration search, Kernels kernels, Policy policy, boolean
 
     private static JsonObject json(Change change, String culprit, Path file) {
         return Json.object(
-                "signature", change.signature(),
-                "category", Output.lower(change.difference().observable().category()),
-                "observable", change.difference().observable().toString(),
-                "now", change.difference().now(),
-                "was", change.difference().was(),
-                "also", Json.strings(change.others()),
-                "transitions", change.transitions().size(),
-                "ranPatch", change.transitions().stream().anyMatch(Transition::ranPatch),
-                "patch", culprit,
-"counterexample", String.valueOf(file.getFileName()),
-                "program", json(change.example().program()));
+                "signature",
+                change.signature(),
+                "category",
+                Output.lower(change.difference().observable().category()),
+                "observable",
+                change.difference().observable().toString(),
+                "now",
+                change.difference().now(),
+                "was",
+                change.difference().was(),
+                "also",
+                Json.strings(change.others()),
+                "transitions",
+                change.transitions().size(),
+                "ranPatch",
+                change.transitions().stream().anyMatch(Transition::ranPatch),
+                "patch",
+                culprit,
+                "counterexample",
+                String.valueOf(file.getFileName()),
+                "program",
+                json(change.example().program()));
     }
 
     private static JsonObject json(CostChange cost) {

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;

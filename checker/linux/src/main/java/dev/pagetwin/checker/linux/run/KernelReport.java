@@ -1,27 +1,27 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.Locale;
-import dev.pagetwin.checker.kernel.triage.Signature;
-import dev.pagetwin.checker.target.RunContext;
+import com.google.gson.JsonObject;
 import dev.pagetwin.checker.export.RunReport;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.report.Colours;
-import java.util.regex.Pattern;
+import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import java.util.stream.Stream;
+import dev.pagetwin.checker.linux.html.Matrix;
+import dev.pagetwin.checker.linux.html.PatchPage;
+import dev.pagetwin.checker.linux.run.KernelResult.Note;
+import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import dev.pagetwin.checker.text.Phrases;
-import dev.pagetwin.checker.linux.html.PatchPage;
-import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.linux.html.Matrix;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.target.RunResult;
 import java.util.List;
-import com.google.gson.JsonObject;
+import java.util.Locale;
 import java.util.Objects;
-import dev.pagetwin.checker.target.Verdict;
-import dev.pagetwin.checker.linux.run.KernelResult.Note;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Renders a {@link KernelResult} for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
@@ -85,7 +85,8 @@ record KernelReport(KernelResult result, String passed) {
                 .toList();
         return switch (verdict()) {
             case FAIL -> "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
-            case INCONCLUSIVE, SKIP -> doubts().stream().map(TestResult::message).findFirst().orElse("no test ran");
+            case INCONCLUSIVE, SKIP ->
+                doubts().stream().map(TestResult::message).findFirst().orElse("no test ran");
             case PASS, REPRODUCED -> passed;
         };
     }
@@ -99,7 +100,8 @@ record KernelReport(KernelResult result, String passed) {
     }
 
     private List<TestResult> problems() {
-        return Stream.concat(result.with(TestResult::isNewFailure).stream(), doubts().stream()).toList();
+        return Stream.concat(result.with(TestResult::isNewFailure).stream(), doubts().stream())
+                .toList();
     }
 
     private String text() {
@@ -188,7 +190,9 @@ record KernelReport(KernelResult result, String passed) {
                         Objects.requireNonNullElse(result.coverage(), CoverageReport.EMPTY),
                         lines(true, List.of()),
                         complete(),
-                        search == null ? null : Matrix.of(search.exploration(), Redaction.transitions(search.exploration())))
+                        search == null
+                                ? null
+                                : Matrix.of(search.exploration(), Redaction.transitions(search.exploration())))
                 .html();
     }
 }

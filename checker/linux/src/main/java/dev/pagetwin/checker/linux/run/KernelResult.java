@@ -1,13 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import java.util.Map;
-import java.util.List;
 import com.google.gson.JsonObject;
-import java.util.function.Predicate;
 import dev.pagetwin.checker.kernel.explore.Exploration;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.target.TestResult;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
 /**
  * All that a command on a kernel has found. {@link KernelReport} renders it.
  *

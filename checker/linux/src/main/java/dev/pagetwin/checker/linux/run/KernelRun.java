@@ -1,24 +1,19 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.campaign.Journal;
 import dev.pagetwin.checker.kernel.explore.AimedSearch;
+import dev.pagetwin.checker.kernel.explore.Change;
 import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.kernel.explore.Explorer;
 import dev.pagetwin.checker.kernel.explore.Transition;
-import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Campaign;
 import dev.pagetwin.checker.kernel.search.Search;
 import dev.pagetwin.checker.kernel.search.Statistics;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -26,14 +21,12 @@ import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.triage.Shrinker;
 import dev.pagetwin.checker.kernel.triage.Signature;
-import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
@@ -81,7 +74,8 @@ final class KernelRun {
      * @param regressions the new failures, by the name of their test
      * @param samples programs that stand for the searches: one for each path through the patch, and the corpus
      */
-    record Done(@Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions, List<Program> samples) {}
+    record Done(
+            @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions, List<Program> samples) {}
 
     /**
      * What the check of a tree needs beyond that of a kernel.
@@ -174,7 +168,11 @@ final class KernelRun {
             // A baseline may accept the crash, but that must not make the run pass.
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
         }
-        return new Done(kernel, runner.coverage(), run == null ? Map.of() : run.regressions, run == null ? List.of() : run.samples);
+        return new Done(
+                kernel,
+                runner.coverage(),
+                run == null ? Map.of() : run.regressions,
+                run == null ? List.of() : run.samples);
     }
 
     /** Ctrl-C in a terminal also ends QEMU. */
@@ -316,7 +314,8 @@ final class KernelRun {
                 OverallProgress.stage(context, 0.5);
                 search(Math.min(2 * given, PATCH_CALLS));
                 summary.detail(
-                        Topic.BUDGET, "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
+                        Topic.BUDGET,
+                        "raised to " + Phrases.count(given, "random call") + " for lines that had not run");
             }
         }
 
@@ -403,7 +402,13 @@ final class KernelRun {
                 .filter(one -> one.ranPatch() && ways.add(one.way()))
                 .forEach(one -> samples.add(one.program()));
         run.describe(summary);
-        new ExploreReport(search, run.kernels(), policy, aimed, bugs.all().stream().allMatch(Bug::known)).addTo(summary, failures);
+        new ExploreReport(
+                        search,
+                        run.kernels(),
+                        policy,
+                        aimed,
+                        bugs.all().stream().allMatch(Bug::known))
+                .addTo(summary, failures);
         return search;
     }
 
@@ -449,7 +454,9 @@ final class KernelRun {
             context.progress().at("replaying on the base", i, reachingPatch.size());
             KernelInput input = reachingPatch.get(i);
             cache.test(input.text(), () -> {
-                return !found.addAll(new Replayer(unpatched, campaign.kernel()).replay(input, false).failures());
+                return !found.addAll(new Replayer(unpatched, campaign.kernel())
+                        .replay(input, false)
+                        .failures());
             });
         }
         summary.fixed(found.stream().flatMap(this::fixed).toList());
@@ -493,7 +500,8 @@ final class KernelRun {
             tests.add(test);
             if (result.verdict() == Verdict.FAIL) {
                 addFailures(input, result, check);
-            } else if (!check && result.verdict() == Verdict.PASS
+            } else if (!check
+                    && result.verdict() == Verdict.PASS
                     && input instanceof KernelInput.Calls calls
                     && calls.cex().finding().failure().kind() == Failure.Kind.CHANGE) {
                 addChange(calls, strict);
@@ -507,11 +515,16 @@ final class KernelRun {
     private Replayer.Result replay(KernelInput input) {
         Replayer.Result result = new Replayer(runner, campaign.kernel()).replay(input, base == null);
         Finding regression = result.verdict() != Verdict.SKIP && input instanceof KernelInput.Calls calls
-                ? judge.regression(calls.cex().finding().earlier(), calls.cex().finding().program())
+                ? judge.regression(
+                        calls.cex().finding().earlier(), calls.cex().finding().program())
                 : null;
         return regression == null
                 ? result
-                : new Replayer.Result(Verdict.FAIL, "", Stream.concat(Stream.of(regression), result.failures().stream()).toList());
+                : new Replayer.Result(
+                        Verdict.FAIL,
+                        "",
+                        Stream.concat(Stream.of(regression), result.failures().stream())
+                                .toList());
     }
 
     /** A known failure must not hide a new one. After that, the others are mostly its consequences. */
@@ -520,9 +533,10 @@ final class KernelRun {
             TestResult test = failed(input, finding, check);
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
-            summary.add(varied && !check
-                    ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
-                    : test);
+            summary.add(
+                    varied && !check
+                            ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
+                            : test);
             if (test.isNewFailure() && !context.baseline().accepts(test.signature())) {
                 return;
             }
@@ -538,10 +552,14 @@ final class KernelRun {
         if (now == null || was == null) {
             summary.add(TestResult.of(input.name(), Verdict.INCONCLUSIVE, "the program does not run to its end"));
         } else if (now.equals(was)) {
-            summary.add(TestResult.of(input.name(), Verdict.PASS,
-                    text + (base == null ? "" : " on both kernels") + "; the file says: " + change.failure().message()));
+            summary.add(TestResult.of(
+                    input.name(),
+                    Verdict.PASS,
+                    text + (base == null ? "" : " on both kernels") + "; the file says: "
+                            + change.failure().message()));
         } else {
-            TestResult test = TestResult.of(input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
+            TestResult test = TestResult.of(
+                    input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
             summary.compared(List.of(test.withSignature(change.failure().title())), strict);
         }
     }
@@ -563,14 +581,14 @@ final class KernelRun {
                         : failures.replayed(input.name(), bug));
     }
 
-
     void shrink(KernelInput.Calls input, Path file) {
         Failure recorded = input.cex().finding().failure();
         if (recorded.kind() == Failure.Kind.CHANGE) {
             throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
         }
         if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
-            throw new BadInput(input.name() + ": found a regression, expected --linux and --patch to compare with the base");
+            throw new BadInput(
+                    input.name() + ": found a regression, expected --linux and --patch to compare with the base");
         }
         Replayer.Result before = replay(input);
         if (before.failures().isEmpty()) {
@@ -584,7 +602,9 @@ final class KernelRun {
         context.progress().at("shrinking", 0, 0);
         Judgement judgement = judge.judge(start, base != null);
         // The judge spends little on a known bug, but here the user has asked for it.
-        Finding shrunk = base != null && (judgement instanceof Judgement.New || start.failure().source() == Failure.Source.BASE)
+        Finding shrunk = base != null
+                        && (judgement instanceof Judgement.New
+                                || start.failure().source() == Failure.Source.BASE)
                 ? judgement.finding()
                 : Shrinker.shrink(runner, campaign.kernel(), context.stop(), start, any -> true, any -> false);
         if (base != null) {

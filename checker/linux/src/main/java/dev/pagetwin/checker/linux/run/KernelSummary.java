@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.HashSet;
-import java.util.Objects;
-import dev.pagetwin.checker.linux.run.KernelResult.Note;
-import dev.pagetwin.checker.linux.run.KernelResult.Explored;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -16,15 +12,12 @@ import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
-import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.vm.Layout;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.coverage.Gap;
-import dev.pagetwin.checker.linux.html.PatchPage;
-import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.linux.run.KernelResult.Explored;
+import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
@@ -37,14 +30,15 @@ import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -52,8 +46,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
     static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
-
-
 
     /** Fewer judged calls say nothing about a kernel. */
     private static final int MIN_CALLS = 100;
@@ -66,7 +58,6 @@ final class KernelSummary {
 
     /** Of the breadth-first and the random search together. */
     private final Statistics searches = new Statistics();
-
 
     /** The names and signatures of the behaviour changes, also of earlier searches. */
     private Set<String> changed = new HashSet<>();
@@ -130,10 +121,12 @@ final class KernelSummary {
             return Phrases.count(search.exploration().transitions().size(), "transition")
                     + (calls == null ? "" : " and " + Phrases.count(calls, "random call"));
         }
-        long skipped = all.stream().filter(test -> test.verdict() == Verdict.SKIP).count();
+        long skipped =
+                all.stream().filter(test -> test.verdict() == Verdict.SKIP).count();
         return calls != null
                 ? Phrases.count(calls, "call")
-                : Phrases.count(all.size() - skipped, "counterexample") + (skipped == 0 ? "" : "; " + skipped + " skipped");
+                : Phrases.count(all.size() - skipped, "counterexample")
+                        + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
 
     private void describeMonitors() {
@@ -149,8 +142,10 @@ final class KernelSummary {
         for (MmuRule rule : MmuRule.values()) {
             counts(Topic.MONITORS, "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
         }
-        searches.group(Statistics.EXEMPTION).forEach((name, count) -> counts(Topic.EXEMPTED, "%,d times %s", count, name));
-        PageTables.CHECKED.forEach(name -> counts(Topic.MONITORS, "%,d times %s", invariants.getOrDefault(name, 0L), name));
+        searches.group(Statistics.EXEMPTION)
+                .forEach((name, count) -> counts(Topic.EXEMPTED, "%,d times %s", count, name));
+        PageTables.CHECKED.forEach(
+                name -> counts(Topic.MONITORS, "%,d times %s", invariants.getOrDefault(name, 0L), name));
         if (searches.get(Statistics.STATES) > 0) {
             counts(
                     Topic.STATES,
@@ -266,7 +261,9 @@ final class KernelSummary {
                         + verdicts.entrySet().stream()
                                 .map(entry -> ", " + entry.getValue() + " " + entry.getKey())
                                 .collect(Collectors.joining()));
-        results.stream().filter(test -> test.verdict() == Verdict.SKIP).forEach(skip -> detail(Topic.REPLAYED, "SKIP " + skip.name() + ": " + skip.message()));
+        results.stream()
+                .filter(test -> test.verdict() == Verdict.SKIP)
+                .forEach(skip -> detail(Topic.REPLAYED, "SKIP " + skip.name() + ": " + skip.message()));
     }
 
     /** Names the failures that were excused, by their rules. */
@@ -283,10 +280,7 @@ final class KernelSummary {
 
     /** Failures of the base on programs that the patched kernel passes. */
     void fixed(List<Finding> findings) {
-        List<String> names = findings.stream()
-                .map(Redaction::name)
-                .distinct()
-                .toList();
+        List<String> names = findings.stream().map(Redaction::name).distinct().toList();
         names.forEach(name -> add(TestResult.of("fixed: " + name, Verdict.PASS, "fails only without the patch")));
         names.forEach(name -> line(Topic.FIXED, name));
     }
@@ -379,7 +373,8 @@ final class KernelSummary {
     private void skipped(List<TestResult> skips) {
         tests.addAll(skips);
         Map<String, List<String>> byReason = new LinkedHashMap<>();
-        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), any -> new ArrayList<>()).add(skip.name()));
+        skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), any -> new ArrayList<>())
+                .add(skip.name()));
         byReason.forEach((reason, names) -> line(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
     }
 }

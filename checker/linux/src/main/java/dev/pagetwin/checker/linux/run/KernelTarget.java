@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import java.util.function.Consumer;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.target.RunResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -70,11 +70,15 @@ final class KnobSurvey {
             Set<String> added = list(patched);
             added.removeAll(list(base));
             for (Knob knob : knobs) {
-                List<String> own = added.stream().filter(path -> knob.isAmong(List.of(path))).limit(MAX_FILES).toList();
+                List<String> own = added.stream()
+                        .filter(path -> knob.isAmong(List.of(path)))
+                        .limit(MAX_FILES)
+                        .toList();
                 files.put(knob, own);
                 own.forEach(path -> shown.putIfAbsent(knob, read(patched, path)));
             }
-            List<Setting> writes = knobs.stream().filter(Knob::writable).flatMap(this::writes).toList();
+            List<Setting> writes =
+                    knobs.stream().filter(Knob::writable).flatMap(this::writes).toList();
             for (int i = 0; i < writes.size() && room > 0; i += room) {
                 write(writes.subList(i, Math.min(writes.size(), i + room)));
             }
@@ -165,7 +169,8 @@ final class KnobSurvey {
 
     /** Whether the knob can be switched on, and is not known to be on by default. */
     boolean mayBeOff(Knob knob) {
-        return !choices(knob).on.isEmpty() && (choices(knob).off.isEmpty() || initial(knob).isEmpty());
+        return !choices(knob).on.isEmpty()
+                && (choices(knob).off.isEmpty() || initial(knob).isEmpty());
     }
 
     Choices choices(Knob knob) {
@@ -191,7 +196,8 @@ final class KnobSurvey {
             for (Choices knob : knobs) {
                 boolean off = !knob.off.isEmpty() && switches++ % OFF_SEARCHES == search - ON_SEARCHES;
                 List<KnobValues> values = off ? knob.off : knob.on;
-                KnobValues more = values.isEmpty() ? all : all.and(values.get(search < ON_SEARCHES ? search % values.size() : 0));
+                KnobValues more =
+                        values.isEmpty() ? all : all.and(values.get(search < ON_SEARCHES ? search % values.size() : 0));
                 all = more.files().size() <= room ? more : all;
             }
             searches.add(all);
@@ -213,7 +219,8 @@ final class KnobSurvey {
         parts.add(initial(knob).matches("[\\w +-]+") ? "default " + initial(knob) : "default unknown");
         Stream.concat(choices.on.stream(), choices.off.stream())
                 .map(values -> values.assignments().get(0))
-                .forEach(one -> parts.add((searched.contains(one) ? "" : "not ") + "searched with " + one.split("=", 2)[1]));
+                .forEach(one ->
+                        parts.add((searched.contains(one) ? "" : "not ") + "searched with " + one.split("=", 2)[1]));
         return String.join(", ", parts) + (parts.size() == 1 ? ", found no other value that it takes" : "");
     }
 }

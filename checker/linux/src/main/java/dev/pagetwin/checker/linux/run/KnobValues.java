@@ -19,7 +19,8 @@ record KnobValues(List<Setting> files, List<String> parameters) {
 
     /** Each as NAME=VALUE. */
     List<String> assignments() {
-        return Stream.concat(files.stream().map(Setting::toString), parameters.stream()).toList();
+        return Stream.concat(files.stream().map(Setting::toString), parameters.stream())
+                .toList();
     }
 
     VmConfig in(VmConfig vm) {
@@ -29,11 +30,13 @@ record KnobValues(List<Setting> files, List<String> parameters) {
 
     /** The options of a replay command, given the user's, and the value of their {@code --append}. */
     String options(String given, String append) {
-        String options = given + files.stream().map(file -> " --set '" + file + "'").collect(Collectors.joining());
+        String options =
+                given + files.stream().map(file -> " --set '" + file + "'").collect(Collectors.joining());
         if (parameters.isEmpty()) {
             return options;
         }
         String all = Output.oneLine(append + " " + String.join(" ", parameters)).strip();
-        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + all.replace("'", "'\\''") + "'";
+        return options.replaceFirst(" --append ('[^']*'|\\\\.|\\S)+", "") + " --append '" + all.replace("'", "'\\''")
+                + "'";
     }
 }

@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.explore.Change;
-import dev.pagetwin.checker.kernel.explore.Kernels;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
@@ -30,7 +29,6 @@ import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
@@ -157,7 +155,14 @@ final class LinuxRun implements AutoCloseable {
         all = first.all;
         RunContext given = first.context;
         context = new RunContext(
-                budget, seed, given.threads(), given.out(), given.progress(), given.stop(), given.baseline(), given.errors());
+                budget,
+                seed,
+                given.threads(),
+                given.out(),
+                given.progress(),
+                given.stop(),
+                given.baseline(),
+                given.errors());
         search = new SearchSettings(first.search.cache(), first.search.mirror(), true, null, first.search.cluster());
         // To switch a feature off may be what a knob is for.
         lost = List.of();
@@ -280,12 +285,17 @@ final class LinuxRun implements AutoCloseable {
         Runner runner = runner(vm);
         try {
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
-            refused.forEach((setting, error) -> summary.line(Topic.BASE, "runs without --set " + setting + ": " + error));
+            refused.forEach(
+                    (setting, error) -> summary.line(Topic.BASE, "runs without --set " + setting + ": " + error));
             List<Setting> taken = vm.settings().stream()
                     .filter(setting -> !refused.containsKey(setting))
                     .toList();
             // A failure must come from the same VM in every runner.
-            return new Base(build, vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)), reversed);
+            return new Base(
+                    build,
+                    vm.withSettings(taken),
+                    refused.isEmpty() ? runner : runner(vm.withSettings(taken)),
+                    reversed);
         } catch (GuestException | Runner.Crash e) {
             summary.line(Topic.BASE, "does not boot: " + e.getMessage());
             return null;
@@ -352,7 +362,8 @@ final class LinuxRun implements AutoCloseable {
         BitSet marks = coverage.marks();
         marks.or(coverage.branches(stacks));
         Runner runner = runner(vm(patched).withMarks(marks));
-        KnobSurvey survey = new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
+        KnobSurvey survey =
+                new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
         TestResult handlers = null;
         if (base != null && !coverage.knobs().isEmpty()) {
             context.progress().at("reading and writing the new knobs", 0, 0);
@@ -376,7 +387,8 @@ final class LinuxRun implements AutoCloseable {
     private boolean goesOn() {
         return !context.stop().requested()
                 && all.tests().stream()
-                        .noneMatch(test -> test.isNewFailure() && !context.baseline().accepts(test.signature()));
+                        .noneMatch(test ->
+                                test.isNewFailure() && !context.baseline().accepts(test.signature()));
     }
 
     /** Whether more search is worth while, if it has run these instructions so far. */
@@ -393,7 +405,8 @@ final class LinuxRun implements AutoCloseable {
     private void searchWithKnobs(Mode mode, KnobSurvey survey, BitSet marks, Base base, PatchCoverage coverage) {
         List<Knob> unset = coverage.unsetKnobs();
         List<String> searched = new ArrayList<>();
-        for (KnobValues some : survey.searches(unset.stream().map(survey::choices).toList())) {
+        for (KnobValues some :
+                survey.searches(unset.stream().map(survey::choices).toList())) {
             if (mode == Mode.CHECK && goesOn()) {
                 // A feature that is off by default has not been searched at all.
                 boolean whole = searched.isEmpty() && unset.stream().anyMatch(survey::mayBeOff);
@@ -433,8 +446,9 @@ final class LinuxRun implements AutoCloseable {
                     .map(test -> test.withDetail(with + "\n" + test.detail()))
                     .toList();
         } catch (BadInput refused) {
-            return List.of(TestResult.of("knobs", Verdict.INCONCLUSIVE, "the kernel does not take these values together")
-                    .withDetail(with + "\n" + refused.getMessage()));
+            return List.of(
+                    TestResult.of("knobs", Verdict.INCONCLUSIVE, "the kernel does not take these values together")
+                            .withDetail(with + "\n" + refused.getMessage()));
         }
     }
 
@@ -451,7 +465,8 @@ final class LinuxRun implements AutoCloseable {
             summary.line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
         BitSet missed = deleted.missed(ran);
-        Predicate<BitSet> passes = more -> gate.judge(deleted.addTo(added, union(ran, more))).verdict() == Verdict.PASS;
+        Predicate<BitSet> passes =
+                more -> gate.judge(deleted.addTo(added, union(ran, more))).verdict() == Verdict.PASS;
         if (mode == Mode.CHECK && goesOn() && !passes.test(ran) && passes.test(missed)) {
             summary.detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
             try (LinuxRun further = new LinuxRun(this, KnobValues.NONE, share(true))) {
@@ -489,8 +504,8 @@ final class LinuxRun implements AutoCloseable {
         for (TestResult test : found) {
             Finding finding = done.regressions().get(test.name());
             if (test.known() || test.isNewFailure() && context.baseline().accepts(test.signature())) {
- tests.add(test);
- } else if (base == null) {
+                tests.add(test);
+            } else if (base == null) {
                 tests.add(PatchVerdict.withoutBase(test));
             } else if (finding != null
                     && features != null
@@ -545,7 +560,8 @@ final class LinuxRun implements AutoCloseable {
             // The program may also meet an unrelated bug of the base.
             Timing.Replay replay = Timing.replay(runner, finding);
             return Regression.shownBy(replay.exact(), finding.failure())
-                    || replay.failures().stream().anyMatch(one -> one.failure().sameAs(finding.failure()))
+                            || replay.failures().stream()
+                                    .anyMatch(one -> one.failure().sameAs(finding.failure()))
                     ? Verdict.FAIL
                     : Verdict.PASS;
         } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {

@@ -1,14 +1,15 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
-import java.util.List;
 import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.explore.Exploration;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.explore.Transition;
+import java.util.List;
+
 /** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */
 final class Redaction {
     static final String ADVICE = "This may be a security bug, so its calls are not shown. If a released kernel\n"
@@ -35,7 +36,9 @@ final class Redaction {
 
     /** The name of a failure of the base. A signature lists the calls that it needs. */
     static String name(Finding ofBase) {
-        return withholds(ofBase, false) ? ofBase.failure().title() : ofBase.signature().toString();
+        return withholds(ofBase, false)
+                ? ofBase.failure().title()
+                : ofBase.signature().toString();
     }
 
     /** If the series fixes such a bug, any program that the base has not run may show it. */

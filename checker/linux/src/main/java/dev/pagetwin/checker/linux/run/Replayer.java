@@ -1,22 +1,23 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import java.util.ArrayList;
-import dev.pagetwin.checker.kernel.translate.StepReplay;
-import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.triage.Timing;
-import java.util.List;
-import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.kernel.oracle.Regression;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.translate.StepReplay;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Timing;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
 /** Replays counterexamples of either format on one kernel. */
 record Replayer(Runner runner, Capabilities kernel) {
     /**
@@ -33,14 +34,19 @@ record Replayer(Runner runner, Capabilities kernel) {
     Result replay(KernelInput input, boolean alone) {
         if (input instanceof KernelInput.Steps steps) {
             StepReplay.Result result = StepReplay.replay(runner, kernel, steps.cex());
-            return new Result(result.verdict(), result.message(), Stream.ofNullable(result.finding()).toList());
+            return new Result(
+                    result.verdict(),
+                    result.message(),
+                    Stream.ofNullable(result.finding()).toList());
         }
         KernelCex cex = ((KernelInput.Calls) input).cex();
         Finding recorded = cex.finding();
         for (Program program : recorded.programs()) {
             Feature missing = kernel.lacks(program);
             if (missing != null) {
-                return new Result(Verdict.SKIP, "needs " + missing.text() + ": " + kernel.missing().get(missing));
+                return new Result(
+                        Verdict.SKIP,
+                        "needs " + missing.text() + ": " + kernel.missing().get(missing));
             }
         }
         if (cex.pageSize() != kernel.pageSize()) {
@@ -60,12 +66,16 @@ record Replayer(Runner runner, Capabilities kernel) {
     private Result passed(KernelCex cex, Outcome outcome, String varied) {
         String abandoned = outcome.abandoned();
         if (!kernel.countsSlabs()
-                && Gauge.named(cex.finding().failure().subject(), cex.pageSize()).filter(Gauge::slab).isPresent()) {
+                && Gauge.named(cex.finding().failure().subject(), cex.pageSize())
+                        .filter(Gauge::slab)
+                        .isPresent()) {
             return new Result(Verdict.SKIP, KernelSummary.NO_SLABS);
         }
         String tested = outcome.program().uses(Arg.UNCHECKED)
                 ? "no failure in this unchecked program"
                 : "every call agrees with the specification";
-        return abandoned == null ? new Result(Verdict.PASS, tested + varied) : new Result(Verdict.INCONCLUSIVE, abandoned);
+        return abandoned == null
+                ? new Result(Verdict.PASS, tested + varied)
+                : new Result(Verdict.INCONCLUSIVE, abandoned);
     }
 }

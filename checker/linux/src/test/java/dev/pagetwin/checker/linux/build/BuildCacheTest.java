@@ -59,7 +59,11 @@ class BuildCacheTest {
         Path kernel = entry("builds/kernels/a", 1);
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Process other = new ProcessBuilder(
-                        java, "-cp", System.getProperty("java.class.path"), getClass().getName(), directory.toString())
+                        java,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        getClass().getName(),
+                        directory.toString())
                 .start();
         try {
             assertEquals("using", other.inputReader().readLine());

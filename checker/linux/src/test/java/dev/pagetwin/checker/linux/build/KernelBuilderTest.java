@@ -250,12 +250,7 @@ class KernelBuilderTest {
         Build base = build(NONE);
         Path secret = Files.writeString(directory.resolve("secret"), "secret");
         String markers = Stream.of(
-                        directory,
-                        tree,
-                        base.directory(),
-                        workspace(),
-                        Path.of("$(S)"),
-                        Path.of("$(O)/../sets"))
+                        directory, tree, base.directory(), workspace(), Path.of("$(S)"), Path.of("$(O)/../sets"))
                 .map(place -> "touch " + place + "/marker; ")
                 .collect(Collectors.joining());
         String sees = "cat " + secret + " >$(O)/seen; ls -A " + System.getenv("HOME") + " | grep . >>$(O)/seen;"

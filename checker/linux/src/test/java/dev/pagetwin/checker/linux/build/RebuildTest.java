@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.pagetwin.checker.kernel.fetch.HostPackages;
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.fetch.HostPackages;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
@@ -124,7 +124,11 @@ class RebuildTest {
     private void assertBuilds(Series series, int compiled, int result) {
         Build build = build(series);
         assertEquals(compiled, build.compiled(), "files compiled");
-        assertEquals(result, new Subprocess(build.image().toString()).run(directory, Duration.ofMinutes(1)).code());
+        assertEquals(
+                result,
+                new Subprocess(build.image().toString())
+                        .run(directory, Duration.ofMinutes(1))
+                        .code());
     }
 
     private Path workspace() {
@@ -177,7 +181,9 @@ class RebuildTest {
             config = Files.writeString(directory.resolve("config"), "CONFIG_NUMBER=" + i + "\n");
             assertBuilds(series(), i == 0 ? 3 : 0, 10);
         }
-        assertThat(workspace().resolve("sets").toFile().list()).filteredOn(name -> name.startsWith("base")).hasSize(4);
+        assertThat(workspace().resolve("sets").toFile().list())
+                .filteredOn(name -> name.startsWith("base"))
+                .hasSize(4);
     }
 
     @Test
@@ -212,7 +218,9 @@ class RebuildTest {
         assertThat(String.join("\n", error.output())).contains("mm/main.c:1:5: error: ", "| int = ;");
         assertBuilds(series(Map.of("mm/main.c", "int main(void) { return 7; }\n")), 1, 7);
         assertThat(progress).anyMatch(line -> line.startsWith("without the series, the kernel does not build"));
-        assertThat(Path.of(error.lines().get(0).replaceFirst(".* in ", ""))).content().contains("mm/main.c:1:5");
+        assertThat(Path.of(error.lines().get(0).replaceFirst(".* in ", "")))
+                .content()
+                .contains("mm/main.c:1:5");
     }
 
     @Test
@@ -228,8 +236,11 @@ class RebuildTest {
 
     @Test
     void aHeaderCanWarnInUnchangedFiles() {
-        Series series = series(Map.of("mm/own.h", "#define VALUE 1; static int x\n", "include/linux/mm.h", "#warning\n"));
-        assertThat(warnings(series)).hasSize(2).anyMatch(text -> text.endsWith("[-Wunused-variable]"))
+        Series series =
+                series(Map.of("mm/own.h", "#define VALUE 1; static int x\n", "include/linux/mm.h", "#warning\n"));
+        assertThat(warnings(series))
+                .hasSize(2)
+                .anyMatch(text -> text.endsWith("[-Wunused-variable]"))
                 .contains("include/linux/mm.h:1 [-Wcpp]");
     }
 
@@ -255,8 +266,10 @@ class RebuildTest {
                 Map.of("mm/Makefile", OBJECTS + " late.o"),
                 Map.of("mm/late.c", ""));
         List<MiddlePatch> tested = middle(series);
-        assertThat(tested).map(patch -> patch.status() + " " + patch.files())
-                .containsExactly("BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0");
+        assertThat(tested)
+                .map(patch -> patch.status() + " " + patch.files())
+                .containsExactly(
+                        "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0");
         assertThat(tested.get(2).output()).anyMatch(line -> line.contains("'VALUE' undeclared"));
         assertThat(Directories.directories(directory.resolve("builds/kernels"))).hasSize(2);
         Directories.delete(workspace());

@@ -121,6 +121,28 @@ class CoverageGateTest {
                 .containsExactly(Verdict.PASS, Verdict.PASS, Verdict.INCONCLUSIVE);
     }
 
+    @ParameterizedTest
+    @CsvSource({"+ hot, PASS", "hot, INCONCLUSIVE"})
+    void aHelperBehindAChangedConditionCountsByItsLines(String condition, Verdict verdict) throws IOException {
+        CoverageReport report = measure(kernel("""
+                static void undo(void)
+                {
+                    out(0); // +
+                }
+                void entry(int x)
+                { // hot
+                    out(1); // + hot
+                    out(2); // + hot
+                    out(3); // + hot
+                    if (x > 7) // %s
+                        undo();
+                    out(4); // + hot
+                }
+                """.formatted(condition)));
+        assertThat(GATE.judge(report).verdict()).isEqualTo(verdict);
+        assertThat(new CoverageGate(90).judge(report).verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+    }
+
     @Test
     void aDeletionAtTheStartOfABlockIsNotPlacedOnItsCondition() throws IOException {
         String code = """
@@ -192,7 +214,8 @@ class CoverageGateTest {
                 #endif
                 """,
                 "arch/x86/mm/b.c", "void other(void) // {+\n{\n\tout(8);\n}\n")));
-        assertThat(report.summary()).isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
+        assertThat(report.summary())
+                .isEqualTo("7 of 9 changed lines ran, in 1 of 2 functions; 4 more cannot run in this guest");
         assertThat(GATE.judge(report).text()).isEqualTo("INCONCLUSIVE: the changed function unused() never ran");
         assertThat(report.gaps()).extracting(Gap::text).containsExactly("mm/a.c:12,14, all of unused()");
         assertThat(report.places(Status.EXEMPT))

@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A series takes a branch out, whose condition ran on the base and whose body did not. */
 class DeletedLinesTest {
-    private static final String SOURCE = "volatile int a;\nvoid entry(void)\n{ // hot\na = 1; // hot\n%sa = 2; // hot\n}\n";
+    private static final String SOURCE =
+            "volatile int a;\nvoid entry(void)\n{ // hot\na = 1; // hot\n%sa = 2; // hot\n}\n";
     private static final String BEFORE = SOURCE.formatted("if (a) // hot\na = 3; // rare\n");
 
     @ParameterizedTest
@@ -26,7 +27,8 @@ class DeletedLinesTest {
         var change = new Series.FileChange("a.c", BEFORE, after, List.of(new Series.Hunk(5, 2, 4 + added, added)));
         Series series = new Series("test", Overlay.NONE, List.of(), List.of(change));
         PatchCoverage forth = patched.coverage(series.changes());
-        DeletedLines deleted = new DeletedLines(forth, base.coverage(series.reversed().changes()));
+        DeletedLines deleted =
+                new DeletedLines(forth, base.coverage(series.reversed().changes()));
         CoverageReport around = forth.measure(patched.ran("hot"));
         CoverageReport report = deleted.addTo(around, base.ran("hot"));
 
@@ -37,6 +39,7 @@ class DeletedLinesTest {
         assertThat(report.lcov()).contains("DA:" + (4 + added) + ",0");
         assertThat(deleted.missed(base.ran("hot"))).isEqualTo(base.ran("rare"));
         assertThat(deleted.addTo(around, base.ran("hot", "rare")).lines()).allMatch(ChangedLine::ran);
-        assertThat(DeletedLines.withoutBase(around).count(ChangedLine.Status.RAN)).isEqualTo(added);
+        assertThat(DeletedLines.withoutBase(around).count(ChangedLine.Status.RAN))
+                .isEqualTo(added);
     }
 }

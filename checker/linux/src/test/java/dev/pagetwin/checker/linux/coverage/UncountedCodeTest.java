@@ -37,7 +37,8 @@ class UncountedCodeTest {
     Path tree;
 
     private CoverageReport measure(String source) throws IOException {
-        ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", source.replace('~', '\n')), "mm/a.c").withImage();
+        ToyKernel kernel = ToyKernel.compile(tree, Map.of("mm/a.c", source.replace('~', '\n')), "mm/a.c")
+                .withImage();
         return kernel.coverage(kernel.additions()).measure(kernel.ran("hot"));
     }
 
@@ -66,13 +67,15 @@ class UncountedCodeTest {
     @ParameterizedTest
     @CsvSource({"'', INCONCLUSIVE", "#ifdef CONFIG_MEMORY_HOTPLUG~added(); // +~#endif, PASS"})
     void aNewFunctionMustHaveACallerInSomeConfig(String caller, Verdict verdict) throws IOException {
-        assertThat(GATE.judge(measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller))).verdict())
+        assertThat(GATE.judge(measure(SOURCE.formatted("void added(void) { a = 3; } // +", caller)))
+                        .verdict())
                 .isEqualTo(verdict);
     }
 
     @Test
     void aSeriesOfWhichNothingCanRunIsNoPass() throws IOException {
-        assertThat(GATE.judge(measure(SOURCE.formatted("", "").replace("+ hot", "hot"))).text())
+        assertThat(GATE.judge(measure(SOURCE.formatted("", "").replace("+ hot", "hot")))
+                        .text())
                 .isEqualTo("INCONCLUSIVE: none of the changed code can run in this kernel");
     }
 

@@ -45,7 +45,9 @@ class KernelSummaryTest {
     }
 
     private static RunResult concluded(RunContext context, TestResult... tests) {
-        return new KernelSummary().report(List.of(tests), context, "all is well").listed();
+        return new KernelSummary()
+                .report(List.of(tests), context, "all is well")
+                .listed();
     }
 
     @Test
@@ -54,7 +56,8 @@ class KernelSummaryTest {
         assertThat(concluded(context(), PASSED, UNTESTED).lastLine()).isEqualTo("INCONCLUSIVE: f() never ran");
         assertThat(concluded(context(), UNTESTED, LOST, LOST).lastLine())
                 .isEqualTo("FAIL: found 1 new failure: lost tags");
-        assertThat(concluded(context(LOST.signature()), LOST).lastLine()).isEqualTo("PASS: all is well; 1 accepted by --baseline");
+        assertThat(concluded(context(LOST.signature()), LOST).lastLine())
+                .isEqualTo("PASS: all is well; 1 accepted by --baseline");
     }
 
     @Test
@@ -79,9 +82,20 @@ class KernelSummaryTest {
         RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
         Path file = out.resolve(KernelReport.FILE);
         assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
-                .containsSubsequence("lost tags", path + ":4", "in f()", "and 25 more", "a feature", "cannot replay", "Linux", file.toString())
+                .containsSubsequence(
+                        "lost tags",
+                        path + ":4",
+                        "in f()",
+                        "and 25 more",
+                        "a feature",
+                        "cannot replay",
+                        "Linux",
+                        file.toString())
                 .doesNotContain("compiled", "...");
-        assertThat(file).content().startsWith(result.lastLine()).contains("lost tags at call 5", "3 files compiled", path + ":29", "old.cex: needs KSM");
+        assertThat(file)
+                .content()
+                .startsWith(result.lastLine())
+                .contains("lost tags at call 5", "3 files compiled", path + ":29", "old.cex: needs KSM");
         assertThat(result.json().toString()).contains("3 files compiled", path + ":29");
     }
 

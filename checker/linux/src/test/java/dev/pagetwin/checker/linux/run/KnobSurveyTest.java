@@ -11,14 +11,20 @@ import org.junit.jupiter.api.Test;
 
 /** The searches for new knobs. Boot parameters need no guest for that. */
 class KnobSurveyTest {
-    private final KnobSurvey survey = new KnobSurvey(values -> { throw new AssertionError(); }, 0);
+    private final KnobSurvey survey = new KnobSurvey(
+            values -> {
+                throw new AssertionError();
+            },
+            0);
 
     private static Knob parameter(String name, String... words) {
         return new Knob(Knob.Kind.BOOT_PARAMETER, name, "a.c", 1, true, Set.of(), List.of(words), Set.of(), "");
     }
 
     private List<List<String>> searches(Stream<Knob> knobs) {
-        return survey.searches(knobs.map(survey::choices).toList()).stream().map(KnobValues::assignments).toList();
+        return survey.searches(knobs.map(survey::choices).toList()).stream()
+                .map(KnobValues::assignments)
+                .toList();
     }
 
     @Test
@@ -29,7 +35,9 @@ class KnobSurveyTest {
 
     @Test
     void manyKnobsShareFiveSearchesAndWhatIsLeftOutIsNamed() {
-        List<Knob> knobs = IntStream.range(0, 30).mapToObj(i -> parameter("k" + i, "never", "a", "b", "c", "d")).toList();
+        List<Knob> knobs = IntStream.range(0, 30)
+                .mapToObj(i -> parameter("k" + i, "never", "a", "b", "c", "d"))
+                .toList();
         List<List<String>> searches = searches(knobs.stream());
         List<String> made = searches.stream().flatMap(List::stream).toList();
 
