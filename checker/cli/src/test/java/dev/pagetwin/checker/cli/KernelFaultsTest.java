@@ -108,7 +108,7 @@ class KernelFaultsTest {
         assertThat(ran.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
-                        "swap=brd: not reached",
+                        "swap=brd,",
                         "zswap: not reached",
                         "baseline counterexamples/known/6.12.txt");
     }
@@ -194,7 +194,7 @@ class KernelFaultsTest {
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         assertThat(ran.out()).contains("security@kernel.org", file.toString()).doesNotContain("mmap");
         assertThat(Directories.files(out))
-                .hasSize(4)
+                .hasSize(5)
                 .allSatisfy(report -> assertThat(report)
                         .content()
                         .contains("WARNING in made_up")
@@ -301,7 +301,7 @@ class KernelFaultsTest {
 
         assertThat(check("warn", "--resume", out).out())
                 .contains("resumed after")
-                .endsWith(first.out().substring(first.out().indexOf("warning-in-")));
+                .startsWith(first.out().substring(0, first.out().indexOf("\n\n")));
         assertThat(privateFiles()).isEqualTo(files);
     }
 

@@ -160,7 +160,7 @@ class StockKernelTest {
                         + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
         Finding finding = new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
         Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
-        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: 1 PASS");
+        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: no new failure in 1 counterexample\n");
     }
 
     @Test
@@ -171,14 +171,14 @@ class StockKernelTest {
                 Files.writeString(temp.resolve("swapoff.cex"), new KernelCex("6.12", 4096, "none", finding).print());
         assertThat(run(ExitCode.PASS, "replay", file, "unuse-forgets-restore", "--kernel=6.12")
                         .out())
-                .contains("PASS: 2 PASS");
+                .contains("PASS: no new failure in 2 counterexamples\n");
 
         Path image = temp.resolve("Image");
         run(ExitCode.PASS, "inject", "--kernel=6.12", "--out", image);
         Path modules = cache.kernel("6.12").modules();
         assertThat(run(ExitCode.FAIL, "replay", file, "unuse-forgets-restore", "--kernel", image, "--modules", modules)
                         .out())
-                .contains("lost tags at call 7", "FAIL: 2 FAIL");
+                .contains("lost tags at call 7", "forgets-restore.cex:\n  FAIL", "FAIL: found 1 new failure: lost tags");
 
         run(ExitCode.PASS, "shrink", file, "--kernel", image, "--modules", modules);
         assertThat(KernelCex.parse("shrunk", Files.readString(file))

@@ -72,7 +72,7 @@ final class KernelRun {
      * @param kernel null if it did not boot
      * @param coverage the instructions that ran in boots, probes, replays and the search
      * @param regressions the new failures, by the name of their test
-     * @param samples programs that stand for the searches: one for each path through the patch, and the corpus
+     * @param samples programs that stand for the searches: the failing ones, one for each path through the patch, and the corpus
      */
     record Done(
             @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions, List<Program> samples) {}
@@ -438,6 +438,7 @@ final class KernelRun {
         reported.add(bug);
         if (failures.of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
+            samples.add(0, bug.finding().program());
         }
         return test;
     }

@@ -159,7 +159,7 @@ final class LinuxRun implements AutoCloseable {
                 seed,
                 given.threads(),
                 given.out(),
-                given.progress(),
+                OverallProgress.further(given, values.equals(KnobValues.NONE) ? "on the base" : "with other knob values"),
                 given.stop(),
                 given.baseline(),
                 given.errors());

@@ -26,6 +26,12 @@ final class OverallProgress implements Progress {
                 : context.withProgress(new OverallProgress(context.progress()));
     }
 
+    /** For a search that was not planned. It has a name and a measure of its own, since the run's is used up. */
+    static Progress further(RunContext context, String name) {
+        Progress shown = context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
+        return new OverallProgress((what, done, all) -> shown.at(name + ", " + what, done, all));
+    }
+
     /** Begins a stage that takes about this share of the remaining time. */
     static void stage(RunContext context, double share) {
         if (context.progress() instanceof OverallProgress overall) {

@@ -125,5 +125,7 @@ class KernelSummaryTest {
         progress.stage(1);
         progress.at("searching", 100, 200);
         assertThat(percents).containsExactly(25L, 25L, 50L, 50L, 50L, 75L, 87L);
+        OverallProgress.further(context().withProgress(progress), "again").at("booting", 0, 0);
+        assertThat(percents).endsWith(0L);
     }
 }
