@@ -4,6 +4,7 @@ import dev.pagetwin.spec.syscall.Content.Field;
 import dev.pagetwin.spec.syscall.Observation.Fault;
 import dev.pagetwin.spec.syscall.Violation.Kind;
 import dev.pagetwin.spec.syscall.Violation.Mismatch;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -95,8 +96,8 @@ public final class Compatibility {
             case UFFD_CONTINUE -> List.of("EEXIST", "EAGAIN", "EFAULT");
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
-                mayUserfault(program) ? List.of("EFAULT") : List.of();
-            case MLOCK -> mayUserfault(program) ? List.of("ENOMEM") : List.of();
+                mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
+            case MLOCK -> mayUserfault(program, call.range()) ? List.of("ENOMEM") : List.of();
             default -> List.of();
         };
         return errors.contains(Errno.text(result.found()));
@@ -125,29 +126,48 @@ public final class Compatibility {
 
     /** Whether it is enough that one kernel has discarded a page, or has a page of zeros where the other has none. */
     private static boolean dependsOnZeroPage(Program program, Observation.Access was, Mismatch now) {
-        boolean discardable = has(program, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
+        Call last = program.calls().get(program.calls().size() - 1);
+        if (!last.type().takes(Arg.VA)) {
+            return false;
+        }
+        Range page = last.range().page(now.page());
+        boolean discardable =
+                reaches(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
         if (now.kind() != Kind.WRONG_FAULT) {
             List<Long> values = List.of(now.found(), now.allowed().get(0));
             boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
             return discardable ? filled || values.contains(0L) : filled && values.contains(0L);
         }
-        boolean mayBeMissing =
-                discardable || was.content().equals(Content.ZERO) || has(program, call -> call.is(Arg.MODE, "minor"));
+        boolean mayBeMissing = discardable
+                || was.content().equals(Content.ZERO)
+                || reaches(program, page, call -> call.is(Arg.MODE, "minor"));
         return switch (Fault.values()[(int) now.found()]) {
             case SIGBUS ->
-                mayBeMissing && mayUserfault(program) && !program.setup().has(Arg.HANDLER);
-            case ERROR -> mayBeMissing && mayUserfault(program);
+                mayBeMissing && mayUserfault(program, page) && !program.setup().has(Arg.HANDLER);
+            case ERROR -> mayBeMissing && mayUserfault(program, page);
             case TAG_CHECK -> discardable;
             case NONE, SIGSEGV -> false;
         };
     }
 
-    private static boolean mayUserfault(Program program) {
-        return has(program, call -> call.type() == CallType.UFFD_REGISTER);
+    private static boolean mayUserfault(Program program, Range pages) {
+        return reaches(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
     }
 
-    private static boolean has(Program program, Predicate<Call> wanted) {
-        return program.calls().stream().anyMatch(wanted);
+    /** Whether such a call was made on these pages in any process, or on pages that may have moved or grown there. */
+    private static boolean reaches(Program program, Range pages, Predicate<Call> wanted) {
+        BitSet reached = new BitSet();
+        for (Call call : program.calls()) {
+            if (wanted.test(call)) {
+                reached.set(
+                        program.uses(Arg.GROWSDOWN) ? 0 : call.va(),
+                        call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end());
+            } else if (call.type().takes(Arg.TO)
+                    && !reached.get(call.va(), call.range().end()).isEmpty()) {
+                reached.set(call.get(Arg.TO), call.destination().end());
+            }
+        }
+        return !reached.get(pages.va(), pages.end()).isEmpty();
     }
 
     private static String message(Call call, Mismatch value) {

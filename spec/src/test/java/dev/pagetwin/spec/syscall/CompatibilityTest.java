@@ -54,6 +54,10 @@ class CompatibilityTest {
             false | unchecked=yes | munmap: EINVAL > ok; file.seal; load: 0 > SIGSEGV
             false | unchecked=yes | munmap fail-nth=1: ok > ENOMEM
             false | unchecked=yes | munmap race=1; mlock: ok > ENOMEM
+            true  | unchecked=yes pages=2 | file.seal; madvise.free va=1; load: 1 > 0
+            false | unchecked=yes pages=2 | file.seal; madvise.free va=1; mremap va=1 to=0; load: 1 > 0
+            true  | unchecked=yes pages=2 | file.seal; uffd.register va=1; load: 0 > SIGBUS
+            true  | unchecked=yes | file.seal; madvise.free; file.read: 1 > 0
             false | limit=8       | mlock: ok > ENOMEM
             """)
     void aCallThatWorkedMustStillWork(boolean regression, String setup, String calls) {

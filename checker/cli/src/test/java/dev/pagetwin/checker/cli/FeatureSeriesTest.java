@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +58,11 @@ class FeatureSeriesTest {
         linux.close();
     }
 
+    @BeforeEach
+    void acceptNothing() {
+        Output.write(directory.resolve("intended"), "");
+    }
+
     private Ran check(String diff) {
         Finding fixed = new Finding(
                 Program.parse("setup; mmap; madvise.keeponfork; load"),
@@ -71,6 +77,7 @@ class FeatureSeriesTest {
                 "--out=new",
                 "--steps=1000",
                 "--threads=1",
+                "--baseline=intended",
                 "--verbose");
     }
 
@@ -115,6 +122,16 @@ class FeatureSeriesTest {
                         .code())
                 .isEqualTo(ExitCode.FAIL);
         assertThat(linux.run(directory, "replay", "--patch=a.diff", cex).code()).isEqualTo(ExitCode.PASS);
+    }
+
+    @Test
+    void aKnobThatBreaksAProbedCallFailsUnlessThatIsIntendedForItsValue() throws IOException {
+        String effect = "wrong-result on madvise.guard-install";
+        assertThat(checkSysctl(0, effect).words()).contains("FAIL: found 1 new failure: lost guard regions");
+        Files.delete(directory.resolve("intended"));
+        checkSysctl(0, effect);
+        assertThat(directory.resolve("intended")).content().contains("EINVAL with " + KNOB + "=1\n");
+        assertThat(checkSysctl(0, effect).code()).isEqualTo(ExitCode.PASS);
     }
 
     @Test

@@ -160,7 +160,8 @@ class StockKernelTest {
                         + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
         Finding finding = new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
         Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
-        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out()).contains("PASS: no new failure in 1 counterexample\n");
+        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out())
+                .contains("PASS: no new failure in 1 counterexample\n");
     }
 
     @Test
@@ -178,7 +179,8 @@ class StockKernelTest {
         Path modules = cache.kernel("6.12").modules();
         assertThat(run(ExitCode.FAIL, "replay", file, "unuse-forgets-restore", "--kernel", image, "--modules", modules)
                         .out())
-                .contains("lost tags at call 7", "forgets-restore.cex:\n  FAIL", "FAIL: found 1 new failure: lost tags");
+                .contains(
+                        "lost tags at call 7", "forgets-restore.cex:\n  FAIL", "FAIL: found 1 new failure: lost tags");
 
         run(ExitCode.PASS, "shrink", file, "--kernel", image, "--modules", modules);
         assertThat(KernelCex.parse("shrunk", Files.readString(file))

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.triage.Disturbance;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Arg;
@@ -155,7 +156,7 @@ final class Expander implements AutoCloseable {
     private void addRegression(Outcome ours, @Nullable Outcome theirs) {
         Failure regression = theirs == null ? null : Regression.between(theirs, ours);
         if (regression != null) {
-            failures.add(new Failed(ours.program(), List.of(regression), null));
+            failures.add(new Failed(Slice.through(ours.program(), regression.call()), List.of(regression), null));
         }
     }
 

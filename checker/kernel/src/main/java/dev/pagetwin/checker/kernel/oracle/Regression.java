@@ -26,22 +26,19 @@ public final class Regression {
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
         boolean unchecked = program.setup().has(Arg.UNCHECKED);
-        return outcome.failure() == null
-                && IntStream.rangeClosed(first, Compatibility.comparableCalls(program))
-                        .anyMatch(index -> {
-                            Call call = program.calls().get(index - 1);
-                            Trace.Completion done = outcome.trace().completion(index);
-                            return done != null
-                                    && (done.seen().result() < 0 && !call.has(Arg.ERROR)
-                                            || unchecked && call.type().access());
-                        });
+        return IntStream.rangeClosed(first, Math.min(passed(outcome), Compatibility.comparableCalls(program)))
+                .anyMatch(index -> {
+                    Call call = program.calls().get(index - 1);
+                    Trace.Completion done = outcome.trace().completion(index);
+                    return done != null
+                            && (done.seen().result() < 0 && !call.has(Arg.ERROR)
+                                    || unchecked && call.type().access());
+                });
     }
 
-    /** Null if there is none. A base that fails another oracle or reads stale memory sets no standard. */
+    /** Null if there is none. A base that has failed another oracle, or reads stale memory, sets no standard. */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
-        Violation violation = base.failure() != null || patched.failure() != null
-                ? null
-                : Compatibility.regression(patched.program(), observations(base), observations(patched));
+        Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {
             return null;
         }
@@ -90,9 +87,16 @@ public final class Regression {
                                 && access.content().get(field, value.granule()) == value.found());
     }
 
+    /** The number of calls before the first failure. One that names no call may have come from any. */
+    private static int passed(Outcome outcome) {
+        return outcome.failures().stream()
+                .mapToInt(failure -> Math.max(0, failure.call() - 1))
+                .reduce(outcome.program().calls().size(), Math::min);
+    }
+
     private static List<Observation> observations(Outcome outcome) {
         List<Observation> all = new ArrayList<>();
-        for (Call call : outcome.program().calls()) {
+        for (Call call : outcome.program().calls().subList(0, passed(outcome))) {
             Trace.Completion done = outcome.trace().completion(all.size() + 1);
             if (done == null) {
                 break;

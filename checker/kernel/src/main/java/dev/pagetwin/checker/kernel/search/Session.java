@@ -19,10 +19,8 @@ import dev.pagetwin.spec.syscall.Compatibility;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -42,9 +40,6 @@ public final class Session implements Programs.Tester {
 
     /** What has run since the initial state. */
     private final List<Outcome> batch = new ArrayList<>();
-
-    /** The types of call and the errors that checked programs have returned. */
-    private final Set<List<Object>> errors = new HashSet<>();
 
     private boolean comparing;
 
@@ -157,24 +152,23 @@ public final class Session implements Programs.Tester {
         }
         statistics.add("cost of leak checks", runner.cost() - statistics.get(Statistics.TRIAGE) - start);
         for (Outcome outcome : comparing ? outcomes : List.<Outcome>of()) {
-            if (outcome.failure() == null && !monitor.requested() && leavesDoubt(outcome)) {
+            if (!outcome.crashed() && !monitor.requested() && leavesDoubt(outcome)) {
                 statistics.add("programs compared with the base", 1);
                 triage(outcome.program(), () -> bugs.addRegression(sequential(outcome.program())));
             }
         }
     }
 
-    /** In a checked program, the rules have judged all but the errors. Each of those is compared once. */
-    private boolean leavesDoubt(Outcome outcome) {
+    /** In a checked program, the rules have judged all but the errors. */
+    private static boolean leavesDoubt(Outcome outcome) {
         List<Call> calls = outcome.program().calls();
         boolean doubt = outcome.program().uses(Arg.UNCHECKED);
-        for (int i = 0; i < calls.size() && !outcome.program().uses(Arg.UNCHECKED); i++) {
+        for (int i = 0; i < calls.size(); i++) {
             Trace.Completion done = outcome.trace().completion(i + 1);
             doubt |= done != null
                     && !done.injected()
                     && done.seen().result() < 0
-                    && !calls.get(i).has(Arg.ERROR)
-                    && errors.add(List.of(calls.get(i).type(), done.seen().result()));
+                    && !calls.get(i).has(Arg.ERROR);
         }
         return doubt;
     }

@@ -3,7 +3,9 @@ package dev.pagetwin.checker.kernel.triage;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -17,6 +19,8 @@ public final class Bugs {
     private final Listener listener;
     private final List<Bug> earlier;
     private final List<Bug> bugs;
+    /** Of the failures that were judged although they look like an earlier bug. */
+    private final Set<Signature> doubted = new HashSet<>();
 
     /** Follows the work on failures. */
     public interface Listener {
@@ -105,7 +109,7 @@ public final class Bugs {
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
                 .toList();
         int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
-        if (alike.stream().mapToInt(Bug::count).sum() >= shrinks) {
+        if (alike.stream().mapToInt(Bug::count).sum() >= shrinks && !mayBeAnother(raw, alike)) {
             return seenAgain(alike.get(0));
         }
         Runnable discard = listener.save(raw);
@@ -115,6 +119,14 @@ public final class Bugs {
             discard.run();
         }
         return bug;
+    }
+
+    /** A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its traits. */
+    private boolean mayBeAnother(Finding raw, List<Bug> alike) {
+        return alike.stream()
+                        .allMatch(bug -> raw.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()))
+                && alike.stream().noneMatch(bug -> bug.signature().covers(raw.signature()))
+                && doubted.add(raw.signature());
     }
 
     private Bug merged(Bug bug) {

@@ -251,7 +251,7 @@ public final class Judge {
         return ofBase.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 
-    private boolean listed(Finding finding) {
+    boolean listed(Finding finding) {
         return baseline.stream().anyMatch(known -> known.covers(finding.signature()));
     }
 

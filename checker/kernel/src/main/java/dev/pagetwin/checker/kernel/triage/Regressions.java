@@ -22,17 +22,17 @@ record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
     /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
     private static final int REPEATS = DISTURBANCES.size() / 4;
 
-    /** Null if the program has none. */
+    /** Null if the program has none. The later calls are left out, since they may show a bug of the base. */
     @Nullable
     Finding in(List<Program> earlier, Program program) {
         Outcome ours = tested.run(earlier, program, false);
         Failure failure =
                 Regression.possible(ours, 1) ? Regression.between(base.run(earlier, program, false), ours) : null;
-        return failure == null ? null : new Finding(earlier, program, failure);
+        return failure == null ? null : new Finding(earlier, program, failure).cut();
     }
 
     Judgement judge(Finding raw, boolean shrink) {
-        Judgement judgement = confirm(raw.cut());
+        Judgement judgement = confirm(raw);
         if (!shrink || !(judgement instanceof Judgement.New)) {
             return judgement;
         }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,25 @@ class RegressionsTest {
             """)
     void needsACallThatWorksOnTheBase(String patched, String base) {
         assertThat(judgement(patched, base)).isNull();
+    }
+
+    @Test
+    void aLaterBugOfTheBaseNeitherHidesItNorIsShown() {
+        String old = "panic f on munmap";
+        Finding found =
+                JudgeTest.judge("sigbus on store; " + old, old, Stop.NEVER).regression(List.of(), PROGRAM);
+        assertThat(found.program().toString()).contains("store").doesNotContain("munmap");
+    }
+
+    @Test
+    void oneThatIsAcceptedHidesNoOtherWithItsTitle() {
+        Bugs bugs = new Bugs(
+                JudgeTest.judge("sigbus on fork, store; sigbus on munlock, store", "", Stop.NEVER),
+                new Bugs.Listener() {},
+                List.of());
+        Stream.of(PROGRAM, PROGRAM, Program.parse("setup unchecked=yes; mmap; munlock; store"))
+                .forEach(bugs::addRegression);
+        assertThat(bugs.all()).extracting(Bug::count).containsExactly(2, 1);
     }
 
     @Test

@@ -7,9 +7,11 @@ import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides whether enough of a series ran for a pass.
@@ -87,10 +89,20 @@ public record CoverageGate(int failUnder) {
     private static boolean isNewBranch(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
         return condition != null
+                && tested(gap, report).isEmpty()
                 && report.lines().stream()
                         .anyMatch(line -> !line.deleted()
                                 && line.path().equals(condition.path())
                                 && line.number() == condition.line());
+    }
+
+    /** The new knobs that its last condition tests. Another value of one may lead there. */
+    private static List<Knob> tested(Gap gap, CoverageReport report) {
+        Condition condition = gap.condition();
+        return report.knobs().stream()
+                .filter(knob ->
+                        knob.writable() && condition != null && !Collections.disjoint(knob.state(), condition.names()))
+                .toList();
     }
 
     private static List<Knob> guards(CoverageReport report) {
@@ -115,7 +127,10 @@ public record CoverageGate(int failUnder) {
                         String.join(", ", gap.knobs().stream().map(Knob::name).toList()));
             }
         }
-        guards(report).stream()
+        Stream.concat(
+                        guards(report).stream(),
+                        report.gaps().stream().filter(Gap::wholeFunction).flatMap(gap -> tested(gap, report).stream()))
+                .distinct()
                 .flatMap(knob -> knob.option().stream())
                 .forEach(option -> lines.add(Output.oneLine("To test what it guards: " + option)));
         String options = report.lines().stream()

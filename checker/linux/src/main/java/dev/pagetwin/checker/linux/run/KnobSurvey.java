@@ -162,7 +162,12 @@ final class KnobSurvey {
         } else if (knob.values().isEmpty()) {
             values.addAll(List.of("1", "0"));
         }
-        values.addAll(knob.values());
+        for (String value : knob.values()) {
+            // Below a small limit, each number is a mode of its own.
+            IntStream.range(1, value.matches("\\d") ? Integer.parseInt(value) : 0)
+                    .forEach(mode -> values.add("" + mode));
+            values.add(value);
+        }
         values.removeAll(List.of("", initial(knob)));
         return values.stream().distinct().limit(MAX_VALUES).toList();
     }

@@ -2,8 +2,10 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.Output;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -21,6 +23,20 @@ record KnobValues(List<Setting> files, List<String> parameters) {
     List<String> assignments() {
         return Stream.concat(files.stream().map(Setting::toString), parameters.stream())
                 .toList();
+    }
+
+    /** What the signature of a failure gains, so that a baseline accepts it only with these values. */
+    String signature() {
+        return " with " + String.join(" ", assignments());
+    }
+
+    /** The baseline as a search with these values sees it. */
+    Baseline in(Baseline baseline) {
+        return new Baseline(
+                baseline.signatures().stream()
+                        .map(line -> line.replaceFirst(Pattern.quote(signature()) + "$", ""))
+                        .collect(Collectors.toSet()),
+                baseline.recording());
     }
 
     VmConfig in(VmConfig vm) {

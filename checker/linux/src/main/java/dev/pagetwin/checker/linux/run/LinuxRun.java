@@ -159,13 +159,12 @@ final class LinuxRun implements AutoCloseable {
                 seed,
                 given.threads(),
                 given.out(),
-                OverallProgress.further(given, values.equals(KnobValues.NONE) ? "on the base" : "with other knob values"),
+                OverallProgress.further(
+                        given, values.equals(KnobValues.NONE) ? "on the base" : "with other knob values"),
                 given.stop(),
-                given.baseline(),
+                values.in(given.baseline()),
                 given.errors());
         search = new SearchSettings(first.search.cache(), first.search.mirror(), true, null, first.search.cluster());
-        // To switch a feature off may be what a knob is for.
-        lost = List.of();
     }
 
     private VmConfig vm(Build build) {
@@ -322,6 +321,13 @@ final class LinuxRun implements AutoCloseable {
         List<TestResult> tests = lost;
         if (tests == null) {
             tests = base == null ? List.of() : PatchVerdict.lostFeatures(featuresOf(base, patched), patched);
+            if (!values.equals(KnobValues.NONE)) {
+                // To take a call's effect away may be what a knob is for.
+                tests = tests.stream()
+                        .map(test ->
+                                test.isNewFailure() ? test : TestResult.of(test.name(), Verdict.SKIP, test.message()))
+                        .toList();
+            }
             lost = tests;
         }
         return tests;
@@ -376,7 +382,10 @@ final class LinuxRun implements AutoCloseable {
             all.tests().add(handlers);
             searchWithKnobs(mode, survey, marks, base, coverage);
         } else {
-            coverage.knobs().forEach(knob -> summary.line(Topic.KNOBS, knob.name() + " (no other value was searched)"));
+            coverage.knobs()
+                    .forEach(knob -> summary.line(
+                            Topic.KNOBS,
+                            knob.name() + (knob.isAmong(settings()) ? " (set)" : " (no other value was searched)")));
         }
         CoverageReport report = base == null
                 ? DeletedLines.withoutBase(coverage.measure(all.ran()))
@@ -413,7 +422,13 @@ final class LinuxRun implements AutoCloseable {
                 searched.addAll(some.assignments());
                 coverage.searchedWith(some.assignments());
                 try (LinuxRun further = new LinuxRun(this, some, share(whole))) {
-                    all.tests().addAll(further.searchAgain(marks, base, coverage));
+                    for (TestResult test : further.searchAgain(marks, base, coverage)) {
+                        boolean listed = context.baseline().signatures().contains(test.signature());
+                        all.tests().add(listed ? test : test.withSignature(test.signature() + some.signature()));
+                    }
+                    Stream.ofNullable(further.lost)
+                            .flatMap(List::stream)
+                            .forEach(test -> summary.line(Topic.SKIPPED, test.name() + some.signature()));
                     List<TestResult> changes = further.summary.changes().stream()
                             .map(change -> change.withDetail(change.detail() + "\n  with" + some.options("", "")))
                             .toList();

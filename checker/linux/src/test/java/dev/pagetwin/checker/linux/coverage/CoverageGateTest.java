@@ -144,6 +144,17 @@ class CoverageGateTest {
     }
 
     @Test
+    void aHelperThatNoValueOfAKnobHasReachedGates() throws IOException {
+        ToyKernel kernel = kernel(SYSFS_KNOB);
+        PatchCoverage coverage = kernel.coverage(kernel.additions());
+        coverage.searchedWith(List.of("/sys/eager=1"));
+        coverage.found(coverage.knobs().get(0), "/sys/eager");
+        TestResult result = new CoverageGate(1).judge(coverage.measure(kernel.ran("hot")));
+        assertThat(result.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+        assertThat(result.detail()).contains("all of hurry()", "--set /sys/eager=VALUE");
+    }
+
+    @Test
     void aDeletionAtTheStartOfABlockIsNotPlacedOnItsCondition() throws IOException {
         String code = """
                 void entry(int x)

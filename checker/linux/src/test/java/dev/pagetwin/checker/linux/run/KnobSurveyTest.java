@@ -28,6 +28,11 @@ class KnobSurveyTest {
     }
 
     @Test
+    void eachNumberUpToASmallLimitIsTried() {
+        assertThat(searches(Stream.of(parameter("mode", "3")))).hasToString("[[mode=1], [mode=2], [mode=3]]");
+    }
+
+    @Test
     void eachKnobIsOffWhileTheOtherIsOn() {
         assertThat(searches(Stream.of(parameter("a"), parameter("b", "off", "on"))))
                 .hasToString("[[a=1, b=on], [a=0, b=on], [a=1, b=off]]");
