@@ -39,14 +39,10 @@ class KernelCexTest {
     void roundTrips() {
         assertThat(KernelCex.parse("a", CEX.print())).isEqualTo(CEX);
         for (Failure.Kind kind : Failure.Kind.values()) {
+            boolean named = kind.compareTo(Failure.Kind.LEAK) >= 0
+                    || Failure.of(kind, 0, "").source() == Failure.Source.BASE;
             KernelCex cex = cex(new Failure(
-                    kind,
-                    kind.compareTo(Failure.Kind.LEAK) < 0 ? "" : "subject",
-                    0,
-                    "message",
-                    "",
-                    null,
-                    kind == Failure.Kind.LEAK ? 4 : 0));
+                    kind, named ? "subject" : "", 0, "message", "", null, kind == Failure.Kind.LEAK ? 4 : 0));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
             assertThat(find("Hello,\n" + cex.print())).isEqualTo(cex);
         }
