@@ -14,12 +14,7 @@
 
 enum {
 	RECENT = 1 << 12,
-	INTERRUPTS_MASKED = 1 << 7,
-	/* The places of the two interrupt vectors in their table, and its size. */
-	KERNEL_VECTOR = 0x280,
-	USER_VECTOR = 0x480,
-	VECTORS_SIZE = 0x800,
-	ALL_MASKED = 0xf << 6
+	INTERRUPTS_MASKED = 1 << 7
 };
 
 static struct touch touches[MAX_TOUCHES];
@@ -28,7 +23,7 @@ static u32 count;
 /* By a hash of its location: the index of a touch, plus 1. */
 static u32 recent[RECENT];
 
-static int recording, idle, interrupted;
+static int recording, idle;
 
 /* A stretch that cannot be preempted has one number. Every other access has its own. */
 static u32 section;
@@ -37,7 +32,7 @@ static int was_atomic;
 void footprint_begin(void)
 {
 	memset(recent, 0, sizeof(recent));
-	count = idle = interrupted = was_atomic = 0;
+	count = idle = was_atomic = 0;
 	recording = 1;
 }
 
@@ -98,17 +93,6 @@ static void on_wfi(unsigned int cpu, void *unused)
 	idle = 1;
 }
 
-static void on_vector(unsigned int cpu, void *rest)
-{
-	if (recording && !interrupted && !idle &&
-	    (read_register(PSTATE) & ALL_MASKED) == ALL_MASKED) {
-		interrupted = 1;
-		record((struct touch){ .location = INTERRUPT_LOCATION,
-		                       .time = call_time() - (u64)rest,
-		                       .section = ++section });
-	}
-}
-
 /* Without those of tags, which a memory callback breaks in QEMU 10.0. */
 static int is_load_or_store(u32 word)
 {
@@ -121,11 +105,6 @@ void footprint_instrument(void *instruction, u64 pc, u32 word, u32 rest)
 
 	if (word == WFI)
 		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_wfi, NO_REGISTERS, NULL);
-	/* Each vector starts with a branch, or by making room on the stack. */
-	if ((pc % VECTORS_SIZE == KERNEL_VECTOR || pc % VECTORS_SIZE == USER_VECTOR) &&
-	    (word >> 26 == 5 || (word & 0xff0003ff) == 0xd10003ff))
-		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_vector, READS_REGISTERS,
-		                                       (void *)(u64)rest);
 	if (is_load_or_store(word) && base != ZERO_REGISTER && base != FP)
 		qemu_plugin_register_vcpu_mem_cb(instruction, on_access, READS_REGISTERS,
 		                                 LOADS_AND_STORES,

@@ -83,6 +83,9 @@ static const char *lacking;
 /* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
 static int repeating;
 static int profiled_call;
+/* Whether it has yet to be interrupted, and when a CPU was last at an interrupt vector. */
+static int awaits_interrupt;
+static u64 vector_time;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
 
@@ -361,7 +364,7 @@ static void next_request(unsigned int cpu, void *host_pc)
 static void stop_guest(unsigned int cpu, int type, const void *payload, int size)
 {
 	work += counters->instructions;
-	counters->points_left = 0;
+	counters->points_left = awaits_interrupt = 0;
 	finish_request(type, payload, size);
 	next_request(cpu, NULL);
 	fail("found a request for a guest that has stopped");
@@ -398,6 +401,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			footprint_begin();
 		profiled_call = message->index;
 		counters->points_left = MAX_POINTS;
+		awaits_interrupt = 1;
+		vector_time = 0;
 		memset(visits, 0, sizeof(visits));
 		break;
 	case MESSAGE_STALL:
@@ -426,7 +431,7 @@ static void on_hypercall(unsigned int cpu, void *rest)
 
 	if (!message || message->done)
 		return;
-	counters->points_left = 0;
+	counters->points_left = awaits_interrupt = 0;
 	work += counters->instructions - (u64)rest;
 	counters->instructions = (u64)rest;
 	if (message->type == MESSAGE_STEP)
@@ -531,9 +536,42 @@ static int acknowledges_interrupt(u32 instruction)
 	return (instruction & ~0x1f) == 0xd538cc00;
 }
 
-static void on_counted(unsigned int cpu, void *total)
+/* Each vector starts with a branch, or by making room on the stack. */
+static int may_be_interrupt_vector(u64 address, u32 instruction)
 {
-	++*(u64 *)total;
+	enum {
+		FROM_KERNEL = 0x280,
+		FROM_USER = 0x480,
+		TABLE_SIZE = 0x800
+	};
+
+	return (address % TABLE_SIZE == FROM_KERNEL || address % TABLE_SIZE == FROM_USER) &&
+	       (instruction >> 26 == 5 || (instruction & 0xff0003ff) == 0xd10003ff);
+}
+
+static void on_vector(unsigned int cpu, void *block_length)
+{
+	enum {
+		ALL_MASKED = 0xf << 6
+	};
+
+	if (awaits_interrupt && (read_register(PSTATE) & ALL_MASKED) == ALL_MASKED)
+		vector_time = counters->instructions - (u64)block_length;
+}
+
+/* Other code can look like a vector, so only the acknowledgement proves an interrupt. */
+static void on_interrupt(unsigned int cpu, void *unused)
+{
+	cost.interrupts++;
+	if (awaits_interrupt && vector_time) {
+		emit(MESSAGE_INTERRUPT, profiled_call, &vector_time, sizeof(vector_time));
+		awaits_interrupt = 0;
+	}
+}
+
+static void on_invalidation(unsigned int cpu, void *unused)
+{
+	cost.invalidations++;
 }
 
 /* Whether another thread may find something new after this instruction. Locks are dropped by a
@@ -695,8 +733,11 @@ static void on_translate(void *block, void *unused)
 		point |= record && opens_window(word);
 		if (record && (is_tlbi(word) || acknowledges_interrupt(word)))
 			qemu_plugin_register_vcpu_insn_exec_cb(
-				instruction, on_counted, NO_REGISTERS,
-				is_tlbi(word) ? &cost.invalidations : &cost.interrupts);
+				instruction, is_tlbi(word) ? on_invalidation : on_interrupt,
+				NO_REGISTERS, NULL);
+		if (record && !i && may_be_interrupt_vector(address, word))
+			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_vector,
+			                                       READS_REGISTERS, (void *)(u64)count);
 		if (record && is_marked(record->first + i) &&
 		    (tests_flags(word) || tests_register(word)))
 			qemu_plugin_register_vcpu_insn_exec_cb(

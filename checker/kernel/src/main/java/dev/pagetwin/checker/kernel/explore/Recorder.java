@@ -135,7 +135,7 @@ final class Recorder implements AutoCloseable {
             Program timed = new Program(TIMED.setup().with(Arg.SWAP, setup.get(Arg.SWAP)), TIMED.calls());
             Trace trace = runner.run(List.of(), timed, true).trace();
             latency = latency(IntStream.iterate(1, call -> call < timed.calls().size(), call -> call + 2)
-                    .map(call -> trace.footprint(call).interrupt()));
+                    .map(trace::interrupt));
             try (Runner names = new Runner(plain)) {
                 known = KernelCode.Instructions.of(kind -> {
                     BitSet instructions = names.instructionsOf(kind.names());
@@ -154,7 +154,7 @@ final class Recorder implements AutoCloseable {
      */
     static int latency(IntStream interrupts) {
         int[] times =
-                interrupts.filter(time -> time != Footprint.NO_TIME).sorted().toArray();
+                interrupts.filter(time -> time != Trace.NO_INTERRUPT).sorted().toArray();
         return times.length == 0
                 ? 0
                 : times[times.length / 2] - TIMED.calls().get(0).get(Arg.DELAY);

@@ -7,19 +7,14 @@ import java.util.List;
 /**
  * The kernel memory that all threads have read and written during a call, in order. Stacks, their own tasks, per-CPU data
  * and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 32,768 touches.
- *
- * @param interrupt the time of the first interrupt, or {@link #NO_TIME}
  */
-public record Footprint(List<Touch> touches, int interrupt) {
+public record Footprint(List<Touch> touches) {
     /** The time of all that follows the first moment in which nothing ran. */
     public static final int NO_TIME = -1;
 
-    public static final Footprint NONE = new Footprint(List.of(), NO_TIME);
+    public static final Footprint NONE = new Footprint(List.of());
 
     static final int MAX_TOUCHES = 1 << 15;
-
-    /** Marks the plugin's record of the interrupt. */
-    static final int INTERRUPT_LOCATION = 0;
 
     /**
      * The accesses to eight bytes within one section.
@@ -40,18 +35,15 @@ public record Footprint(List<Touch> touches, int interrupt) {
             boolean blind,
             boolean table) {}
 
-    /** Whether it has the whole call, with the time of each touch. The interrupt takes the place of one. */
+    /** Whether it has the whole call, with the time of each touch. */
     public boolean complete() {
-        return !touches.isEmpty()
-                && touches.size() + 1 < MAX_TOUCHES
-                && touches.get(touches.size() - 1).time != NO_TIME;
+        return !touches.isEmpty() && touches.size() < MAX_TOUCHES && touches.get(touches.size() - 1).time != NO_TIME;
     }
 
     static Footprint decode(ByteBuffer in) {
         List<Touch> touches = new ArrayList<>();
-        int interrupt = NO_TIME;
         while (in.hasRemaining()) {
-            Touch touch = new Touch(
+            touches.add(new Touch(
                     in.getLong(),
                     in.getInt(),
                     in.getInt(),
@@ -59,13 +51,8 @@ public record Footprint(List<Touch> touches, int interrupt) {
                     in.getInt(),
                     in.getShort() != 0,
                     in.getShort() != 0,
-                    in.getInt() != 0);
-            if (touch.location == INTERRUPT_LOCATION) {
-                interrupt = touch.time;
-            } else {
-                touches.add(touch);
-            }
+                    in.getInt() != 0));
         }
-        return new Footprint(touches, interrupt);
+        return new Footprint(touches);
     }
 }

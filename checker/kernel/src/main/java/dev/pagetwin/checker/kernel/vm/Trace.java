@@ -18,6 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** What a guest reported in answer to one request. */
 public final class Trace {
+    /** See {@link #interrupt}. */
+    public static final int NO_INTERRUPT = -1;
+
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
     public enum End {
         DONE,
@@ -67,6 +70,7 @@ public final class Trace {
     private final Map<Integer, Completion> completions = new HashMap<>();
     private final Map<Integer, long[]> pageTables = new HashMap<>();
     private final Map<Integer, List<Point>> points = new HashMap<>();
+    private final Map<Integer, Integer> interrupts = new HashMap<>();
     private final Map<Integer, Footprint> footprints = new HashMap<>();
     private final Map<Integer, long[]> pageStates = new HashMap<>();
     private final Map<Integer, Cost> costs = new HashMap<>();
@@ -96,6 +100,7 @@ public final class Trace {
         completions.putAll(earlier.completions);
         pageTables.putAll(earlier.pageTables);
         points.putAll(earlier.points);
+        interrupts.putAll(earlier.interrupts);
         pageStates.putAll(earlier.pageStates);
         costs.putAll(earlier.costs);
         texts.putAll(earlier.texts);
@@ -146,6 +151,14 @@ public final class Trace {
     /** Empty unless the program was profiled. */
     public List<Point> points(int call) {
         return points.getOrDefault(call, List.of());
+    }
+
+    /**
+     * When a CPU first took an interrupt during a profiled call, on the clock of {@link Point#delay}, or {@link
+     * #NO_INTERRUPT}. Like the points, it is recorded only until a call reports an access or a racing call begins.
+     */
+    public int interrupt(int call) {
+        return interrupts.getOrDefault(call, NO_INTERRUPT);
     }
 
     /** Empty unless the call was profiled since the last pause, on a VM of {@link Vm.Image#recording}. */
@@ -351,6 +364,7 @@ public final class Trace {
             case POINT ->
                 points.computeIfAbsent(call, any -> new ArrayList<>())
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();

@@ -48,7 +48,7 @@ class ConflictsTest {
                         letter == 'T'));
             }
         }
-        return new Conflicts(new Footprint(touches, Footprint.NO_TIME), CODE);
+        return new Conflicts(new Footprint(touches), CODE);
     }
 
     /** A star marks a point that splits a location. */

@@ -279,6 +279,9 @@ public final class FakeVm implements Vm {
                     kernel.window() + mark,
                     call.type().ordinal());
         }
+        if (profile && call.has(Arg.RACE) && call.get(Arg.DELAY) < FakeKernel.CALL_DURATION) {
+            answer.send(Protocol.Message.INTERRUPT, index, call.get(Arg.DELAY));
+        }
         if (profile && kernel.conflicts(call.type())) {
             answer.send(
                     Protocol.Message.FOOTPRINT,
