@@ -41,36 +41,21 @@ static void exchange(struct message *message)
 /* Sends a line for each file below a directory whose path fits into a request. */
 static void list_files(struct thread *self, const char *directory)
 {
-	enum {
-		DT_DIR = 4,
-		DT_REG = 8
-	};
-	struct {
-		u64 inode, offset;
-		u16 size;
-		u8 type;
-		char name[];
-	} *entry;
-	u64 buffer[128];
+	const struct directory_entry *entry;
+	struct directory files;
 	char path[TEXT_SIZE];
-	int fd = open(directory, O_RDONLY);
-	long size;
 
-	while ((size = sys(getdents64, fd, buffer, sizeof(buffer))) > 0) {
-		for (long at = 0; at < size; at += entry->size) {
-			entry = (void *)((char *)buffer + at);
-			if (*entry->name == '.' ||
-			    length_of(directory) + length_of(entry->name) >= PATH_SIZE)
-				continue;
-			if (entry->type == DT_REG) {
-				send_text(self, "%s%s\n", directory, entry->name);
-			} else if (entry->type == DT_DIR) {
-				format(path, "%s%s/", directory, entry->name);
-				list_files(self, path);
-			}
+	open_directory(&files, directory);
+	while ((entry = next_entry(&files))) {
+		if (length_of(directory) + length_of(entry->name) >= PATH_SIZE)
+			continue;
+		if (entry->type == DT_REG) {
+			send_text(self, "%s%s\n", directory, entry->name);
+		} else if (entry->type == DT_DIR) {
+			format(path, "%s%s/", directory, entry->name);
+			list_files(self, path);
 		}
 	}
-	sys(close, fd);
 }
 
 void start(u64 *stack)

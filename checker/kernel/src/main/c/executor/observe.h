@@ -86,6 +86,18 @@ static void observe_file(struct thread *self)
 	}
 }
 
+static void observe_thp_size(struct thread *self, int order)
+{
+	const struct directory_entry *entry;
+	struct directory files;
+
+	send_text(self, "\fhugepages-%dkB\n", kilobytes_of(order));
+	open_thp_statistics(&files, order);
+	while ((entry = next_entry(&files)))
+		send_text(self, "%s %d\n", entry->name,
+		          (int)read_number_at(files.fd, entry->name, ""));
+}
+
 static void observe_system(struct thread *self)
 {
 	static const char *const cgroup_files[] = { "memory.current", "memory.swap.current",
@@ -105,6 +117,10 @@ static void observe_system(struct thread *self)
 	for (int i = 0; i < ARRAY_SIZE(pool_counters) && shared->setup.hugetlb; i++)
 		send_text(self, "%s_hugepages %d\n", pool_counters[i],
 		          (int)pool_counter(path, pool_counters[i]));
+	for (int order = 1; order <= shared->setup.order; order++) {
+		if (enables_order(&shared->setup, order))
+			observe_thp_size(self, order);
+	}
 	observe_file(self);
 }
 

@@ -134,10 +134,10 @@ static long write_file(const char *path, const char *text, int length)
 	})
 
 /* The first number after a key in a short file, or a negative errno. */
-static long read_number(const char *path, const char *key)
+static long read_number_at(int directory, const char *path, const char *key)
 {
 	char text[1024];
-	int fd = open(path, O_RDONLY);
+	int fd = sys(openat, directory, path, O_RDONLY);
 	long size = fd < 0 ? fd : sys(read, fd, text, sizeof(text));
 	const char *wanted = key;
 	long value = 0;
@@ -153,6 +153,54 @@ static long read_number(const char *path, const char *key)
 	for (; at < size && text[at] >= '0' && text[at] <= '9'; at++)
 		value = value * 10 + text[at] - '0';
 	return value;
+}
+
+static long read_number(const char *path, const char *key)
+{
+	return read_number_at(AT_FDCWD, path, key);
+}
+
+enum {
+	DT_DIR = 4,
+	DT_REG = 8
+};
+
+struct directory_entry {
+	u64 inode, offset;
+	u16 size;
+	u8 type;
+	char name[];
+};
+
+struct directory {
+	int fd;
+	long at, size;
+	u64 buffer[128];
+};
+
+static void open_directory(struct directory *directory, const char *path)
+{
+	directory->fd = open(path, O_RDONLY);
+	directory->at = directory->size = 0;
+}
+
+/* Skips hidden files. At the end it closes the directory and returns NULL. */
+static const struct directory_entry *next_entry(struct directory *directory)
+{
+	const struct directory_entry *entry;
+
+	if (directory->at == directory->size) {
+		directory->at = 0;
+		directory->size = sys(getdents64, directory->fd, directory->buffer,
+		                      sizeof(directory->buffer));
+	}
+	if (directory->size <= 0) {
+		sys(close, directory->fd);
+		return NULL;
+	}
+	entry = (void *)((char *)directory->buffer + directory->at);
+	directory->at += entry->size;
+	return *entry->name == '.' ? next_entry(directory) : entry;
 }
 
 static struct timespec timespec(long nanoseconds)

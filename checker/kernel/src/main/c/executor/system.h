@@ -170,6 +170,25 @@ static long change(int *setting, int value, const char *path, const char *text)
 	return result;
 }
 
+static int enables_order(const struct call *call, int order)
+{
+	return order == call->order || (call->smaller && order < call->order);
+}
+
+static int kilobytes_of(int order)
+{
+	return page_size << order >> 10;
+}
+
+/* The files differ between releases, and 6.1 has none. */
+static void open_thp_statistics(struct directory *files, int order)
+{
+	char path[TEXT_SIZE];
+
+	format(path, THP "hugepages-%dkB/stats", kilobytes_of(order));
+	open_directory(files, path);
+}
+
 static long set_thp(const struct call *call)
 {
 	int pmd_order = __builtin_ctzl(page_size / sizeof(u64));
@@ -177,13 +196,12 @@ static long set_thp(const struct call *call)
 	long result = 0;
 
 	for (int order = 1; order <= pmd_order; order++) {
-		int on = order == call->order || (call->smaller && order < call->order);
+		int on = enables_order(call, order);
 		int pmd = order == pmd_order;
 
 		if (on == shared->anon_orders[order] && on == shared->shmem_orders[order])
 			continue;
-		format(directory, pmd ? THP : THP "hugepages-%dkB/",
-		       (int)(page_size << order >> 10));
+		format(directory, pmd ? THP : THP "hugepages-%dkB/", kilobytes_of(order));
 		format(path, "%sshmem_enabled", directory);
 		change(&shared->shmem_orders[order], on, path,
 		       on    ? "always"
@@ -504,6 +522,15 @@ static void warm_up(void)
 	/* debugfs allocates at the first open of a file. */
 	for (int knob = 0; knob < ARRAY_SIZE(knobs); knob++)
 		read_number(knobs[knob].path, "");
+	/* sysfs allocates an inode at the first lookup. */
+	for (int order = 1; order < ORDERS; order++) {
+		const struct directory_entry *entry;
+		struct directory files;
+
+		open_thp_statistics(&files, order);
+		while ((entry = next_entry(&files)))
+			read_number_at(files.fd, entry->name, "");
+	}
 }
 
 /* The README lists what these settings hide. */

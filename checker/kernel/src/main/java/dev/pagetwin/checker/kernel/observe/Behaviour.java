@@ -36,6 +36,7 @@ public final class Behaviour {
     private static final String ZERO = "0";
 
     private static final Set<String> OCCUPANCY = Set.of("mincore", "SEEK_HOLE", "st_blocks");
+    private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
     private static final String RESULT = "result of ";
     private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
 
@@ -190,7 +191,7 @@ public final class Behaviour {
         long value = Usage.number(alone ? line : rest(line));
         long change = value - start.getOrDefault(name, 0L);
         counters.put(name, value);
-        if (change != 0 && !(machineWide && (file.equals("vmstat") || file.equals("meminfo")))) {
+        if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
             put(Category.COUNTER, name, "", (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
         }
     }

@@ -35,6 +35,9 @@ class BehaviourTest {
             pswpout 14
             \fmemory.current
             8192
+            \fhugepages-32kB
+            \fhugepages-64kB
+            split 1
             \ffile
             st_blocks 32
             SEEK_HOLE 0-3""";
@@ -90,6 +93,7 @@ class BehaviourTest {
             rd wr sh    | rd wr sh lo | VmFlags in smaps of A is rd wr sh lo, was rd wr sh
             pswpout 14  | pswpout 10  | pswpout in vmstat is 0, was +4
             8192        | 4096        | memory.current is +4096, was +8192
+            split 1     | split 2     | split in hugepages-64kB is +2, was +1
             0-3         | 0-0 2-3     | SEEK_HOLE of the file is 0-0 2-3, was 0-3
             st_blocks 3 | st_blocks 1 | st_blocks of the file is 12, was 32
             """)
