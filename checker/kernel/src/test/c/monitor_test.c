@@ -21,6 +21,11 @@ struct tables tables_of(int ttbr)
 	return (struct tables){ RAM_BASE + 2 * PAGE, PAGE_BITS + 9, PAGE_BITS };
 }
 
+const struct tables *kernel_tables(void)
+{
+	return NULL;
+}
+
 int unwind(const struct tables *tables, u64 *stack, int depth, int max_depth)
 {
 	return depth;

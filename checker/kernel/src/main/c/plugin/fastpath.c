@@ -251,7 +251,7 @@ static u64 read_system_register(struct cpu *cpu, int encoding)
 	return *(u64 *)((u8 *)cpu + find_register(cpu, KEY_BASE | encoding)->offset);
 }
 
-int fastpath_read_register(int which, u64 *value)
+static int read_directly(int which, u64 *value)
 {
 	static const u16 encodings[REGISTERS] = {
 		[SPSR] = SYS_SPSR_EL1, [TTBR0] = SYS_TTBR0_EL1, [TTBR1] = SYS_TTBR1_EL1,
@@ -259,7 +259,7 @@ int fastpath_read_register(int which, u64 *value)
 	};
 	struct cpu *cpu;
 
-	if (!running || (which > SP && !encodings[which]))
+	if (which > SP && !encodings[which])
 		return 0;
 	cpu = cpu_of(*running);
 	if (encodings[which])
@@ -429,6 +429,8 @@ int fastpath_install(u64 address)
 	if (redirect(arm_cpu_tlb_fill_align, fill_tlb))
 		snapshot_expect_announcements();
 	running = dlsym(RTLD_DEFAULT, "current_cpu");
+	if (running)
+		read_registers_with(read_directly);
 	epoch = (const u64 *)(tb_ctx + size_of_symbol(tb_ctx)) - 1;
 	return 1;
 }

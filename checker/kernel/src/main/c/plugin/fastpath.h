@@ -7,7 +7,4 @@
  * if this build of QEMU lacks a symbol or has another layout. */
 int fastpath_install(u64 address);
 
-/* Reads a register of guest.h without QEMU's debugger interface. Returns 0 if it cannot. */
-int fastpath_read_register(int which, u64 *value);
-
 #pragma GCC visibility pop

@@ -8,6 +8,7 @@
 
 #include "footprint.h"
 #include "guest.h"
+#include "host.h"
 #include "monitor.h"
 #include "qemu.h"
 #include "state.h"
@@ -24,13 +25,15 @@ static u32 count;
 static u32 recent[RECENT];
 
 static int recording, idle;
+static u64 (*call_time)(void);
 
 /* A stretch that cannot be preempted has one number. Every other access has its own. */
 static u32 section;
 static int was_atomic;
 
-void footprint_begin(void)
+void footprint_begin(u64 (*clock)(void))
 {
+	call_time = clock;
 	memset(recent, 0, sizeof(recent));
 	count = idle = was_atomic = 0;
 	recording = 1;

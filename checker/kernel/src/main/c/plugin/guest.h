@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* How the parts of the plugin read the guest, and write to the host. */
+/* How the parts of the plugin read the guest. */
 
 #pragma GCC visibility push(hidden)
 
@@ -41,10 +41,12 @@ static inline int is_tlbi(u32 instruction)
 	return (instruction & 0xffffe000) == 0xd5088000;
 }
 
-void emit(int type, int index, const void *payload, int size);
+/* Call this once, before the guest runs. Returns the size of its RAM in bytes. */
+u64 map_memory(int snapshots);
 
-/* The instructions since the latest call began, up to the end of the block that is running. */
-u64 call_time(void);
+/* A faster way than QEMU's debugger interface. It returns 0 for a register that it cannot read. */
+typedef int register_reader(int which, u64 *value);
+void read_registers_with(register_reader *reader);
 
 /* Of the CPU whose callback is running. */
 u64 read_register(int which);
@@ -53,6 +55,9 @@ u64 read_register(int which);
 void *physical(u64 address);
 
 struct tables tables_of(int ttbr);
+
+/* With KPTI a process has others, so they are read once, in the kernel. */
+const struct tables *kernel_tables(void);
 
 /* The log2 of the size that an entry of the root covers. */
 int root_shift(const struct tables *tables);

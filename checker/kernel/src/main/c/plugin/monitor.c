@@ -11,6 +11,7 @@
 #include "protocol.h"
 
 #include "guest.h"
+#include "host.h"
 #include "monitor.h"
 #include "qemu.h"
 #include "snapshot.h"
@@ -68,7 +69,6 @@ static u64 units;
 static int cpus;
 /* These are 0 until the first process runs. */
 static int page_bits, bbm_level;
-static struct tables kernel;
 
 static struct event *events;
 static u64 event_count, event_room;
@@ -98,13 +98,6 @@ void monitor_emit(int call)
 		emit(MESSAGE_EVENTS, call, events + done, count * sizeof(*events));
 	}
 	event_count = 0;
-}
-
-const struct tables *kernel_tables(void)
-{
-	if (!kernel.root)
-		kernel = tables_of(TTBR1);
-	return &kernel;
 }
 
 /* With one thread for all CPUs, QEMU 10.0 tells a callback which CPU has translated its block, not

@@ -9,9 +9,6 @@ void monitor_prepare(u64 ram_size, int cpu_count);
 /* For each instruction of the kernel, when it is translated. */
 void monitor_instrument(void *instruction, u64 pc, u32 word);
 
-/* With KPTI a process has others, so they are read once, in the kernel. */
-const struct tables *kernel_tables(void);
-
 /* Sends the events since the last such message. */
 void monitor_emit(int call);
 

@@ -11,15 +11,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "protocol.h"
 
 #include "fastpath.h"
 #include "footprint.h"
 #include "guest.h"
+#include "host.h"
 #include "monitor.h"
 #include "qemu.h"
 #include "snapshot.h"
@@ -28,8 +26,6 @@
 enum {
 	MAX_BLOCKS = 1 << 19,
 	MAX_FRAMES = 24,
-	MAX_FD = 64,
-	MAX_FILLED = 192 << 20,
 	MAX_PTES = 16384,
 	MAX_POINTS = 8192,
 	BOOT_PERIODS = 40,
@@ -53,9 +49,6 @@ struct counters {
 
 int qemu_plugin_version;
 
-static u8 *nodes[NODES];
-static u64 node_size;
-static void *registers[REGISTERS];
 static int cpus;
 static void *scoreboard;
 /* All CPUs share one thread and one clock, so they share the counters too. */
@@ -88,177 +81,6 @@ static int awaits_interrupt;
 static u64 vector_time;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
-
-void fail(const char *why)
-{
-	fprintf(stderr, "pagetwin plugin: %s\n", why);
-	_exit(1);
-}
-
-void emit(int type, int index, const void *payload, int size)
-{
-	int header[] = { type, index, size };
-
-	fwrite(header, sizeof(header), 1, stdout);
-	fwrite(payload, size, 1, stdout);
-}
-
-/* Ends QEMU when the host is gone. */
-static void receive(void *to, size_t size)
-{
-	if (size && fread(to, size, 1, stdin) != 1)
-		_exit(0);
-}
-
-static void find_registers(void)
-{
-	static const char *const names[] = {
-		"pc",        "sp",      "cpsr",      "SPSR_EL1", "TTBR0_EL1",
-		"TTBR1_EL1", "TCR_EL1", "TPIDR_EL1", "SP_EL0",   "ID_AA64MMFR2_EL1"
-	};
-	struct array *all = qemu_plugin_get_registers();
-	u64 found = 0;
-
-	for (unsigned int i = 0; i < all->length; i++) {
-		struct register_descriptor *one =
-			(void *)(all->data + i * g_array_get_element_size(all));
-
-		for (int which = 0; which < REGISTERS; which++) {
-			char general[8];
-
-			snprintf(general, sizeof(general), "x%d", which);
-			if (!strcmp(one->name, which < PC ? general : names[which - PC])) {
-				registers[which] = one->handle;
-				found |= 1UL << which;
-			}
-		}
-	}
-	if (found != (1UL << REGISTERS) - 1)
-		fail("this QEMU does not show the system registers");
-}
-
-u64 read_register(int which)
-{
-	static struct array *bytes;
-	u64 value;
-
-	if (fastpath_read_register(which, &value))
-		return value;
-	if (!bytes)
-		find_registers();
-	bytes = bytes ? g_byte_array_set_size(bytes, 0) : g_byte_array_new();
-	qemu_plugin_read_register(registers[which], bytes);
-	return which == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
-}
-
-/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. Of a large node
- * it fills the part that the kernel uses first, so that the rest costs the host no memory. */
-static void fill_holes(int fd)
-{
-	static u8 pattern[1 << 18];
-	u64 end = node_size < MAX_FILLED ? node_size : MAX_FILLED;
-	long hole = 0;
-
-	memset(pattern, STALE_DATA, sizeof(pattern));
-	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && (u64)hole < end) {
-		long data = lseek(fd, hole, SEEK_DATA);
-		u64 size = (data < 0 ? end : (u64)data) - hole;
-		long written =
-			pwrite(fd, pattern, size < sizeof(pattern) ? size : sizeof(pattern), hole);
-
-		if (written <= 0)
-			fail("cannot fill the guest's memory");
-		hole += written;
-	}
-}
-
-/* Plugins cannot write to guest memory. Its memfds are open in this process, in the order of the
- * NUMA nodes. */
-static void map_memory(void)
-{
-	int found = 0;
-
-	for (int fd = 0; fd < MAX_FD && found < NODES; fd++) {
-		char link[32], name[64] = "";
-		struct stat file;
-
-		snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-		if (readlink(link, name, sizeof(name) - 1) < 0 || !strstr(name, "memory-backend") ||
-		    fstat(fd, &file))
-			continue;
-		node_size = file.st_size;
-		fill_holes(fd);
-		nodes[found] =
-			lacking ? mmap(NULL, node_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)
-				: snapshot_ram(found);
-		found += nodes[found] != MAP_FAILED;
-	}
-	if (found < NODES)
-		fail("cannot map the guest's memory");
-	if (!lacking)
-		snapshot_fill_tags(STALE_TAG);
-}
-
-void *physical(u64 address)
-{
-	u64 offset = address - RAM_BASE;
-
-	for (int node = 0; node < NODES; node++, offset -= node_size) {
-		if (offset < node_size)
-			return nodes[node] + offset;
-	}
-	return NULL;
-}
-
-struct tables tables_of(int ttbr)
-{
-	static const int page_bits[] = { 12, 16, 14, 12 };
-	u64 tcr;
-
-	tcr = read_register(TCR);
-	return (struct tables){
-		/* With 16K pages and 48 address bits, the root has only two entries. */
-		.root = read_register(ttbr) & ADDRESS_MASK & -(2 * sizeof(u64)),
-		.address_bits = 64 - (tcr >> (ttbr == TTBR0 ? 0 : 16) & 0x3f),
-		.page_bits = page_bits[tcr >> 14 & 3],
-	};
-}
-
-int root_shift(const struct tables *tables)
-{
-	int top = tables->address_bits - 1;
-
-	return top - (top - tables->page_bits) % (tables->page_bits - 3);
-}
-
-u64 walk(const struct tables *tables, u64 address, int *shift)
-{
-	int index_bits = tables->page_bits - 3;
-	u64 table = tables->root;
-
-	address &= ~0UL >> (64 - tables->address_bits);
-	*shift = root_shift(tables);
-	for (;; *shift -= index_bits) {
-		u64 *entry =
-			physical(table + (address >> *shift) % (1UL << index_bits) * sizeof(u64));
-
-		if (!entry)
-			return 0;
-		if (*shift <= tables->page_bits || !(*entry & PTE_VALID) || !(*entry & PTE_TABLE))
-			return *entry;
-		table = *entry & ADDRESS_MASK & -(1UL << tables->page_bits);
-	}
-}
-
-u64 translate(const struct tables *tables, u64 address, u64 forbidden_bits)
-{
-	int shift;
-	u64 entry = walk(tables, address, &shift);
-
-	if (!(entry & PTE_VALID) || entry & forbidden_bits)
-		return 0;
-	return (entry & ADDRESS_MASK & -(1UL << shift)) + address % (1UL << shift);
-}
 
 static void emit_page_tables(const struct tables *tables, const struct message *message)
 {
@@ -309,7 +131,7 @@ static void emit_coverage(int call)
 	emit(MESSAGE_COVERAGE, call, fresh, count * sizeof(*fresh));
 }
 
-u64 call_time(void)
+static u64 call_time(void)
 {
 	return work + counters->instructions - cost_before.instructions;
 }
@@ -398,7 +220,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		if (!request.profile)
 			break;
 		if (footprints)
-			footprint_begin();
+			footprint_begin(call_time);
 		profiled_call = message->index;
 		counters->points_left = MAX_POINTS;
 		awaits_interrupt = 1;
@@ -454,19 +276,6 @@ static void on_firmware_call(unsigned int cpu, void *unused)
 {
 	if (read_register(X0) == PSCI_SYSTEM_RESET)
 		stop_guest(cpu, MESSAGE_RESET, NULL, 0);
-}
-
-int unwind(const struct tables *kernel, u64 *stack, int depth, int max_depth)
-{
-	u64 frame = read_register(FP);
-	u64 *record;
-
-	while (depth < max_depth && frame >> 63 && frame % 16 == 0 &&
-	       (record = physical(translate(kernel, frame, 0)))) {
-		frame = record[0];
-		stack[depth++] = record[1];
-	}
-	return depth;
 }
 
 /* A boot may take many times as long as a call, but it keeps reaching new code. */
@@ -715,13 +524,12 @@ static void on_translate(void *block, void *unused)
 	int point = 0;
 	u32 word = 0;
 
-	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
-	if (!node_size) {
-		map_memory();
-		monitor_prepare(NODES * node_size, cpus);
+	if (!counters) {
+		monitor_prepare(map_memory(!lacking), cpus);
 		if (fast_paths && fastpath_install(address))
 			emit(MESSAGE_FAST_PATHS, 0, "", 0);
 	}
+	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
 	if (address >> 63) {
 		record = record_of(address / sizeof(u32) % TEXT_INSTRUCTIONS, count);
 		point = mark_in(record) != 0;

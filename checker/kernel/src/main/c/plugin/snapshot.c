@@ -22,6 +22,7 @@
 
 #include "protocol.h"
 
+#include "host.h"
 #include "snapshot.h"
 
 #define INTERNALS(X)                                                                             \

@@ -4,9 +4,6 @@
 /* Or a function of QEMU's with the same name would be called instead. */
 #pragma GCC visibility push(hidden)
 
-/* Reports an error on the console, and ends QEMU. */
-void fail(const char *why) __attribute__((noreturn));
-
 /* A QEMU that can load modules exports its internals. They are weak, so that any other loads the
  * plugin. */
 #define DECLARE_INTERNAL(type, name, suffix) extern __attribute__((weak)) type name suffix;

@@ -6,7 +6,7 @@
 #include "protocol.h"
 
 #include "guest.h"
-#include "monitor.h"
+#include "host.h"
 #include "state.h"
 
 enum {
