@@ -15,6 +15,7 @@
 
 enum {
 	MAX_FD = 64,
+	PATTERN_SIZE = 1 << 18,
 	MAX_FILLED = 192 << 20
 };
 
@@ -69,25 +70,49 @@ u64 read_register(int which)
 	return which == PSTATE ? *(u32 *)bytes->data : *(u64 *)bytes->data;
 }
 
-/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. Of a large node
- * it fills the part that the kernel uses first, so that the rest costs the host no memory. */
-static void fill_holes(int fd)
+/* A file of PATTERN_SIZE stale bytes. */
+static int create_pattern(void)
 {
-	static u8 pattern[1 << 18];
-	u64 end = node_size < MAX_FILLED ? node_size : MAX_FILLED;
+	u8 piece[4096];
+	int fd = memfd_create("stale", 0);
+
+	memset(piece, STALE_DATA, sizeof(piece));
+	for (u64 at = 0; at < PATTERN_SIZE; at += sizeof(piece)) {
+		if (write(fd, piece, sizeof(piece)) != sizeof(piece))
+			fail("cannot fill the guest's memory");
+	}
+	return fd;
+}
+
+/* In QEMU's own mapping of RAM the pattern is copy-on-write, so a page costs the host no memory
+ * until the guest writes it. Through another mapping, QEMU sees only what is written. */
+static int fill(u8 *start, long size, int pattern, int own_mapping)
+{
+	if (!own_mapping)
+		return pread(pattern, start, size, 0) == size;
+	return mmap(start, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_FIXED, pattern, 0) ==
+	       start;
+}
+
+/* Fills the pages that QEMU has loaded nothing into, so that a missing clear shows. Of a large node
+ * it fills the part that the kernel uses first. */
+static void fill_holes(int fd, u8 *ram, int own_mapping)
+{
+	long end = node_size < MAX_FILLED ? node_size : MAX_FILLED;
+	int pattern = create_pattern();
 	long hole = 0;
 
-	memset(pattern, STALE_DATA, sizeof(pattern));
-	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && (u64)hole < end) {
+	while ((hole = lseek(fd, hole, SEEK_HOLE)) >= 0 && hole < end) {
 		long data = lseek(fd, hole, SEEK_DATA);
-		u64 size = (data < 0 ? end : (u64)data) - hole;
-		long written =
-			pwrite(fd, pattern, size < sizeof(pattern) ? size : sizeof(pattern), hole);
+		long limit = data < 0 || data > end ? end : data;
 
-		if (written <= 0)
-			fail("cannot fill the guest's memory");
-		hole += written;
+		for (long size; hole < limit; hole += size) {
+			size = limit - hole < PATTERN_SIZE ? limit - hole : PATTERN_SIZE;
+			if (!fill(ram + hole, size, pattern, own_mapping))
+				fail("cannot fill the guest's memory");
+		}
 	}
+	close(pattern);
 }
 
 /* Plugins cannot write to guest memory. Its memfds are open in this process, in the order of the
@@ -105,11 +130,11 @@ u64 map_memory(int snapshots)
 		    fstat(fd, &file))
 			continue;
 		node_size = file.st_size;
-		fill_holes(fd);
 		nodes[found] = snapshots ? snapshot_ram(found)
 		                         : mmap(NULL, node_size, PROT_READ | PROT_WRITE, MAP_SHARED,
 		                                fd, 0);
-		found += nodes[found] != MAP_FAILED;
+		if (nodes[found] != MAP_FAILED)
+			fill_holes(fd, nodes[found++], snapshots);
 	}
 	if (found < NODES)
 		fail("cannot map the guest's memory");

@@ -7,10 +7,13 @@
  */
 #define _GNU_SOURCE
 #include <link.h>
+#include <malloc.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "protocol.h"
 
@@ -516,6 +519,16 @@ static void on_marked_branch(unsigned int cpu, void *data)
 		on_first_run(cpu, outcome);
 }
 
+/* QEMU 10.0 clears counters for 16 CPUs, 64 MB in one allocation, and few of them are ever used.
+ * They are still zero, and read as that afterwards. */
+static void release_scoreboard_pages(void)
+{
+	u8 *all = qemu_plugin_scoreboard_find(scoreboard, 0);
+	u64 page = getpagesize(), skipped = -(u64)all % page;
+
+	madvise(all + skipped, (malloc_usable_size(all) - skipped) & -page, MADV_DONTNEED);
+}
+
 static void on_translate(void *block, void *unused)
 {
 	u64 address = qemu_plugin_tb_vaddr(block);
@@ -526,8 +539,10 @@ static void on_translate(void *block, void *unused)
 
 	if (!counters) {
 		monitor_prepare(map_memory(!lacking), cpus);
-		if (fast_paths && fastpath_install(address))
+		if (fast_paths && fastpath_install(address)) {
 			emit(MESSAGE_FAST_PATHS, 0, "", 0);
+			release_scoreboard_pages();
+		}
 	}
 	counters = qemu_plugin_scoreboard_find(scoreboard, 0);
 	if (address >> 63) {

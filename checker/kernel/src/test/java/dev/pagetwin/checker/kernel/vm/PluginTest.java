@@ -35,7 +35,7 @@ class PluginTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"state", "monitor", "granule"})
+    @ValueSource(strings = {"state", "monitor", "guest", "granule"})
     void passes(String part) throws IOException {
         run(SCRIPT, "src/test/c/" + part + "_test.c");
     }
