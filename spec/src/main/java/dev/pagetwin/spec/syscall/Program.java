@@ -86,4 +86,9 @@ public record Program(Call setup, List<Call> calls) {
                 .map(Call::toString)
                 .collect(Collectors.joining("\n"));
     }
+
+    /** This program with further calls. */
+    public Program then(List<Call> more) {
+        return new Program(setup, Stream.concat(calls.stream(), more.stream()).toList());
+    }
 }

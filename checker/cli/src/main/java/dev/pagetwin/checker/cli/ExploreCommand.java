@@ -52,10 +52,11 @@ final class ExploreCommand extends Command {
     private TargetOptions target = new TargetOptions();
 
     @Option(
-            names = "--root",
-            paramLabel = "NAME",
-            description = "For a kernel: start only from this kind of memory, such as shmem. Repeatable.")
-    private List<String> roots = new ArrayList<>();
+            names = "--state",
+            paramLabel = "VALUES",
+            description =
+                    "For a kernel: start only from this state, such as backing=shared,folio=pmd or default; see list states. Repeatable.")
+    private List<String> states = new ArrayList<>();
 
     @Option(names = "--verbose", description = "For a kernel: print the complete report.")
     private boolean verbose;
@@ -80,7 +81,8 @@ final class ExploreCommand extends Command {
             paramLabel = "N",
             defaultValue = "" + Question.ANY,
             converter = Converters.Count.class,
-            description = "Maximum number of steps. Default: unlimited, or " + KERNEL_DEPTH + " for a kernel.")
+            description = "Maximum number of steps. Default: unlimited. For a kernel 1, or " + KERNEL_DEPTH
+                    + " with --state.")
     private int depth;
 
     @Mixin
@@ -104,7 +106,7 @@ final class ExploreCommand extends Command {
         if (target.wholeKernel()) {
             return exploreKernel();
         }
-        reject("unless a kernel is booted", "--root", "--verbose");
+        reject("unless a kernel is booted", "--state", "--verbose");
         DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
         checkWords(wanted);
@@ -124,7 +126,8 @@ final class ExploreCommand extends Command {
 
     private int exploreKernel() {
         reject("on a kernel", "--memory", "--every", "--shards");
-        ExploreRequest request = new ExploreRequest(depth == Question.ANY ? KERNEL_DEPTH : depth, roots);
+        ExploreRequest request =
+                new ExploreRequest(depth == Question.ANY ? states.isEmpty() ? 1 : KERNEL_DEPTH : depth, states);
         RandomCheck.Settings settings =
                 new RandomCheck.Settings(List.of(), null, search.journal(), verbose, false, null);
         return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {

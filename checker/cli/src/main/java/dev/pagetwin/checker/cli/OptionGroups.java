@@ -16,7 +16,7 @@ final class OptionGroups {
                     "Linux tree and patch series",
                     "--linux --patch --config --debug --no-functional-change --fail-under --lcov"),
             new Group("Kernel image", "--kernel --modules"),
-            new Group("Guest, with --linux or --kernel", "--append --set --root --fail-fast"),
+            new Group("Guest, with --linux or --kernel", "--append --set --state --strategy --fail-fast"),
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
             new Group("C source", "--source"),
             new Group(

@@ -2,10 +2,11 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.linux.options.LinuxOptions;
-import dev.pagetwin.checker.linux.run.KernelInput;
+import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
@@ -58,13 +59,14 @@ final class TargetOptions {
                     "--mirror",
                     "--allow-expired",
                     "--no-sandbox",
+                    "--strategy",
                     "--fail-fast");
         }
         if (design.tree() == null) {
             command.reject("unless --linux builds a kernel", LinuxOptions.OPTIONS);
         }
         if (!(command instanceof CheckCommand)) {
-            command.reject("outside check", "--fail-fast");
+            command.reject("outside check", "--fail-fast", "--strategy");
         }
         if (command instanceof ShrinkCommand) {
             command.reject("in shrink", "--no-functional-change");
@@ -83,7 +85,8 @@ final class TargetOptions {
             Command command, RunContext context, RandomCheck.Settings settings, @Nullable Cluster cluster) {
         Path tree = design.tree();
         boolean seeded = command.commandLine().getParseResult().hasMatchedOption("--seed");
-        SearchSettings search = new SearchSettings(cache.cache(), kernel.mirror(), seeded, settings.resume(), cluster);
+        SearchSettings search = new SearchSettings(
+                cache.cache(), kernel.mirror(), seeded, kernel.strategies(), settings.resume(), cluster);
         Path directory = settings.counterexamples();
         List<Path> regressions = command instanceof CheckCommand
                 ? CexFiles.below(directory == null ? Counterexamples.directory() : directory)
@@ -120,7 +123,7 @@ final class TargetOptions {
         if (file.toString().equals("-") || Files.exists(file) && !Files.isRegularFile(file)) {
             return;
         }
-        if (KernelInput.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
+        if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {
             throw new BadInput(file + ": found a program of system calls, expected --kernel or --linux with it");
         }
     }

@@ -1,4 +1,4 @@
-// Draws the matrix of states and calls of a kernel's search. A table is built when its root is opened.
+// Draws the matrix of states and calls of a kernel's search. A table is built when it is opened.
 "use strict";
 const data = JSON.parse(document.getElementById("data").textContent);
 const dialog = document.getElementById("program");
@@ -30,9 +30,9 @@ function cellsOf(state) {
   return cells;
 }
 
-function open(root, state, cell) {
-  dialog.querySelector("h2").textContent = `${typeOf(cell[0].call)} in root ${root.name}`;
-  dialog.querySelector(".calls").textContent = [root.program, ...state.steps, cell[0].call].join("\n");
+function open(state, cell) {
+  dialog.querySelector("h2").textContent = `${typeOf(cell[0].call)} in state ${state.start}`;
+  dialog.querySelector(".calls").textContent = [state.program, cell[0].call].join("\n");
   dialog.querySelector(".pages").textContent = state.pages.join("\n");
   const list = dialog.querySelector("ul");
   list.replaceChildren();
@@ -44,8 +44,8 @@ function open(root, state, cell) {
   dialog.showModal();
 }
 
-function draw(parent, root) {
-  const rows = root.states.map(state => ({ state, cells: cellsOf(state) }));
+function draw(parent, group) {
+  const rows = group.states.map(state => ({ state, cells: cellsOf(state) }));
   const types = [...new Set(rows.flatMap(row => [...row.cells.keys()]))].sort();
   const table = add(add(parent, "div", "", "scroll"), "table");
   const head = add(add(table, "thead"), "tr");
@@ -54,7 +54,7 @@ function draw(parent, root) {
   const body = add(table, "tbody");
   for (const { state, cells } of rows) {
     const row = add(body, "tr");
-    const name = state.steps.map(call => call.replace(/ mm=A| va=0/g, "")).join("; ") || "the root";
+    const name = [state.start.replaceAll(",", ", "), ...state.steps].join("; ").replace(/ mm=A| va=0/g, "");
     add(row, "th", name).scope = "row";
     for (const type of types) {
       const cell = cells.get(type);
@@ -63,19 +63,19 @@ function draw(parent, root) {
         const mark = MARKS[cell[0].mark];
         const button = add(place, "button", mark.sign, mark.look);
         button.ariaLabel = button.title = `${type}: ${mark.text}`;
-        button.onclick = () => open(root, state, cell);
+        button.onclick = () => open(state, cell);
       }
     }
   }
 }
 
 MARKS.forEach(mark => add(document.getElementById("legend"), "span", `${mark.sign} ${mark.text}`, mark.look));
-for (const root of data.roots) {
+for (const group of data.tables) {
   const counts = MARKS.map(() => 0);
-  root.states.forEach(state => state.transitions.forEach((mark, i) => i % 3 === 1 && counts[mark]++));
+  group.states.forEach(state => state.transitions.forEach((mark, i) => i % 3 === 1 && counts[mark]++));
   const parts = MARKS.map((mark, i) => counts[i] && `${counts[i].toLocaleString("en")} ${mark.text}`).filter(Boolean);
   const details = add(document.getElementById("matrix"), "details");
-  add(details, "summary", `${root.name}: ${root.states.length} states; ${parts.reverse().join(", ")}`);
-  details.addEventListener("toggle", () => draw(details, root), { once: true });
+  add(details, "summary", `${group.name}: ${group.states.length} states; ${parts.reverse().join(", ")}`);
+  details.addEventListener("toggle", () => draw(details, group), { once: true });
 }
 dialog.querySelector("button").onclick = () => dialog.close();

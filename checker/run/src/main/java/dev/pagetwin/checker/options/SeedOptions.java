@@ -11,7 +11,7 @@ public final class SeedOptions {
             converter = Converters.Seed.class,
             description =
                     "Random seed. Default: 0. With --linux the base decides it. With --kernel, or --linux and --for or --resume, "
-                            + "the default is a new seed and the cached corpus; with --seed the corpus starts empty.")
+                            + "the default is a new seed, or the saved one.")
     private @Nullable Long seed;
 
     public long seed() {

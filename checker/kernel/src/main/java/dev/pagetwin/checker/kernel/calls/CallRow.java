@@ -19,7 +19,6 @@ import java.util.stream.Stream;
  * @param type gives the arguments, the rule and the limits in races
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
- * @param raceWeight how often it is drawn to contend with an interrupted call for a page or page table
  * @param family calls that work on the same state, of which a program stresses one; may be empty
  * @param trait its name in the signature of a failure, which calls with the same effect share
  * @param simpler the call that the shrinker tries in its place, or the call itself
@@ -28,7 +27,7 @@ public record CallRow(
         CallType type,
         String manPage,
         Weight weight,
-        Weight raceWeight,
+
         Set<Flag> flags,
         String family,
         String trait,
@@ -40,20 +39,19 @@ public record CallRow(
         ALWAYS,
         /** Only one program in eight may draw it. */
         RARE,
-        /** Coverage guidance never raises its weight, and the shrinker drops it first. */
+        /** Strategies seldom choose it, and the shrinker drops it first. */
         SLOW,
         /** It is no trait of a failure. */
         ORDINARY,
-        /** It discards the state of its pages, so a chain often applies it to one page only. */
+        /** It discards the state of its pages. */
         DESTRUCTIVE,
-        /** It has an effect only on all pages of a chain. */
-        WHOLE,
+        /** It contends for a page or a page table, so it often gets a part in a race. */
+        CONTENDS,
         /** It undoes another call, so it often gets a whole VMA. */
         UNDOES,
         /** Its pages may be shared afterwards. */
         SHARES,
-        /** It reaches a page by a path of its own, which has work to do only if it comes first. */
-        OWN_PATH,
+
         /** It reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is injected. */
         NO_INJECTION,
         /** No page state shows its effect, so breadth-first search remembers that it was made. */
@@ -82,14 +80,13 @@ public record CallRow(
         FILES,
         /** It stores few different values, so that KSM can merge. */
         FEW_VALUES,
-        RACES,
+
         /** Its processes have KVM guests. {@link #of} leaves this to its caller. */
         GUEST,
         WIDE;
 
         /** Those that hold in a program with this setup and these properties. */
-        public static Set<Condition> of(
-                Call setup, int pmdOrder, boolean files, boolean fewValues, boolean races, boolean wide) {
+        public static Set<Condition> of(Call setup, int pmdOrder, boolean files, boolean fewValues, boolean wide) {
             Set<Condition> conditions = EnumSet.allOf(Condition.class);
             conditions.removeIf(condition -> !switch (condition) {
                 case UNCHECKED -> setup.has(Arg.UNCHECKED);
@@ -103,7 +100,7 @@ public record CallRow(
                 case PMD -> setup.get(Arg.ORDER) == pmdOrder;
                 case FILES -> files;
                 case FEW_VALUES -> fewValues;
-                case RACES -> races;
+
                 case WIDE -> wide;
                 case GUEST -> false;
             });
@@ -138,13 +135,13 @@ public record CallRow(
 
     /** Throws {@link IllegalArgumentException} for an unknown call, flag or condition. */
     static CallRow parse(List<String> columns) {
-        if (columns.size() != 6) {
-            throw new IllegalArgumentException("found " + columns.size() + " columns, expected 6");
+        if (columns.size() != 5) {
+            throw new IllegalArgumentException("found " + columns.size() + " columns, expected 5");
         }
         String name = columns.get(0);
         Set<Flag> flags = EnumSet.noneOf(Flag.class);
         Map<String, String> options = new HashMap<>();
-        for (String word : words(columns.get(4))) {
+        for (String word : words(columns.get(3))) {
             if (word.matches("(family|trait|simpler)=.+")) {
                 options.put(word.split("=")[0], word.split("=")[1]);
             } else {
@@ -155,12 +152,11 @@ public record CallRow(
                 CallType.named(name),
                 columns.get(1),
                 Weight.parse(columns.get(2)),
-                Weight.parse(columns.get(3)),
                 flags,
                 options.getOrDefault("family", ""),
                 options.getOrDefault("trait", name),
                 CallType.named(options.getOrDefault("simpler", name)),
-                columns.get(5));
+                columns.get(4));
     }
 
     /** Whether the call is an access that reports this field of a granule. */

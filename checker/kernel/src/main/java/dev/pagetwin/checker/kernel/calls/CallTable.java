@@ -27,7 +27,13 @@ public final class CallTable {
         WHOLE,
         HEAD,
         MIDDLE,
-        TAIL
+        TAIL,
+        /** The inner half, which is aligned to no block. */
+        INNER,
+        /** As many pages after the folio's first place. */
+        NEXT,
+        /** Those that the call has already. */
+        GIVEN
     }
 
     /** A call with which breadth-first search builds states. Its process and pages are left open. */

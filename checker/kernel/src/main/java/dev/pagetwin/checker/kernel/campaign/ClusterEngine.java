@@ -1,106 +1,83 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import dev.pagetwin.checker.kernel.explore.Engine;
-import dev.pagetwin.checker.kernel.explore.Expansion;
-import dev.pagetwin.checker.kernel.explore.Job;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
-import dev.pagetwin.checker.kernel.search.Campaign;
-import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.Engine;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Runs the work of a search on a cluster. Each part is a function of its input, so a lost one just runs again. */
-public final class ClusterEngine implements Search.Engine {
-    /** A worker boots its guests once for so many states. */
-    private static final int STATES_PER_BATCH = 32;
-
+/** Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs again. */
+public final class ClusterEngine implements Engine {
     private final Cluster cluster;
     private final int width;
-    private final KernelCache cache;
-    private final Mirror mirror;
-    private final HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
+    private final Shipment shipment;
+    private final Cluster.Callback driver;
+    private final List<Job> waiting = new ArrayList<>();
+    private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
 
-    /** Workers in this process use {@code cache}; the others have their own. */
-    public ClusterEngine(Cluster cluster, int width, KernelCache cache, Mirror mirror) {
+    /** Workers in this process use {@code cache}; the others have their own. {@code width} tasks run at a time. */
+    public ClusterEngine(Cluster cluster, int width, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
+        HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
+        Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
+                .flatMap(vm -> Stream.of(vm.image(), vm.initramfs()))
+                .forEach(file -> files.computeIfAbsent(file.toString(), name -> cluster.share(Campaign.bytes(file))));
         this.cluster = cluster;
         this.width = width;
-        this.cache = cache;
-        this.mirror = mirror;
+        this.shipment = new Shipment(
+                UUID.randomUUID(),
+                Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
+                files);
+        this.driver = cluster.callback(any -> String.valueOf(stop.requested()));
     }
 
     @Override
-    public int width() {
-        return width;
+    public void submit(Job job) {
+        waiting.add(job);
     }
 
     @Override
-    public List<Search.Result> run(Campaign campaign, List<Search.Task> tasks, Search.Monitor monitor) {
-        Shipment shipment = ship(campaign);
-        try (Cluster.Callback driver = cluster.callback(new RemoteMonitor.Receiver(monitor))) {
-            List<SessionJob> jobs = tasks.stream()
-                    .map(task -> new SessionJob(shipment, Codec.encode(task), driver))
-                    .toList();
-            return cluster.run(jobs).stream().map(SessionJob::result).toList();
-        } catch (IOException e) {
-            return tasks.stream()
-                    .map(task -> task.failed(String.valueOf(e.getMessage())))
-                    .toList();
+    public JobResult take() {
+        if (ready.isEmpty()) {
+            runWaiting();
         }
-    }
-
-    /** The engine for a breadth-first search. */
-    public Engine expanding(Campaign campaign, Stop stop) {
-        Shipment shipment = ship(campaign);
-        return jobs -> new Engine.Results() {
-            private final Deque<Expansion> ready = new ArrayDeque<>();
-            private int sent;
-
-            @Override
-            public Expansion next() {
-                if (ready.isEmpty()) {
-                    List<Job> some = jobs.subList(sent, Math.min(jobs.size(), sent + width * STATES_PER_BATCH));
-                    ready.addAll(expand(shipment, some, stop));
-                    sent += some.size();
-                }
-                return ready.remove();
-            }
-        };
+        return ready.remove().orThrow();
     }
 
     /** The jobs are dealt out in turn, since neighbours are equally slow. */
-    private List<Expansion> expand(Shipment shipment, List<Job> jobs, Stop stop) {
-        int batches = Math.min(width, jobs.size());
-        try (Cluster.Callback driver = cluster.callback(any -> String.valueOf(stop.requested()))) {
-            List<ExpansionJob> dealt = IntStream.range(0, batches)
-                    .mapToObj(first -> IntStream.iterate(first, i -> i < jobs.size(), i -> i + batches)
-                            .mapToObj(jobs::get)
-                            .toList())
-                    .map(batch -> new ExpansionJob(shipment, Codec.encode(new ExpansionJob.Batch(batch)), driver))
-                    .toList();
-            List<List<Expansion>> results =
-                    cluster.run(dealt).stream().map(ExpansionJob::results).toList();
-            return IntStream.range(0, jobs.size())
-                    .mapToObj(i -> results.get(i % batches).get(i / batches))
-                    .toList();
+    private void runWaiting() {
+        int tasks = Math.min(width, waiting.size());
+        List<RemoteBatch> dealt = IntStream.range(0, tasks)
+                .mapToObj(first -> IntStream.iterate(first, i -> i < waiting.size(), i -> i + tasks)
+                        .mapToObj(waiting::get)
+                        .toList())
+                .map(jobs -> new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), driver))
+                .toList();
+        try {
+            List<String[]> replies = cluster.run(dealt);
+            for (int i = 0; i < waiting.size(); i++) {
+                ready.add(Codec.decode(replies.get(i % tasks)[i / tasks], RemoteBatch.Reply.class));
+            }
+            waiting.clear();
         } catch (IOException e) {
             throw new GuestException(String.valueOf(e.getMessage()));
         }
     }
 
-    private Shipment ship(Campaign campaign) {
-        Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
-                .flatMap(vm -> Stream.of(vm.image(), vm.initramfs()))
-                .forEach(file ->
-                        files.computeIfAbsent(file.toString(), name -> cluster.share(CheckpointFile.bytes(file))));
-        return new Shipment(Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)), files);
+    @Override
+    public void close() {
+        driver.close();
+        shipment.release();
     }
 }

@@ -11,16 +11,25 @@ import com.google.gson.JsonSerializer;
 import com.google.gson.TypeAdapter;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.pagetwin.checker.cex.CexException;
+import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.checkpoint.FormatException;
 import dev.pagetwin.checker.checkpoint.RecordFormat;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.triage.Judgement;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.nio.file.Path;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.Function;
 
@@ -33,21 +42,51 @@ final class Codec {
                     .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
                     .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
                     .registerTypeAdapter(BitSet.class, asText(Codec::ranges, Codec::bits))
-                    .registerTypeAdapter(Judgement.class, new Judgements()),
+                    .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
+                    .registerTypeAdapter(State.class, asText(State::toString, State::parse))
+                    .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
+                    .registerTypeHierarchyAdapter(
+                            KernelInput.class,
+                            asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::input))
+                    .registerTypeAdapter(Job.class, new JobAdapter()),
             true);
 
-    /** The fields tell the three kinds apart. */
-    private static final class Judgements implements JsonSerializer<Judgement>, JsonDeserializer<Judgement> {
+    /** Jobs of any strategies. */
+    record Jobs(List<Job> jobs) {}
+
+    /** A job is the name of its record, and that record. */
+    private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
         @Override
-        public JsonElement serialize(Judgement judgement, Type type, JsonSerializationContext context) {
-            return context.serialize(judgement);
+        public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
+            JsonObject json = new JsonObject();
+            json.add(job.getClass().getName(), context.serialize(job));
+            return json;
         }
 
         @Override
-        public Judgement deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
-            JsonObject fields = json.getAsJsonObject();
-            Type other = fields.has("why") ? Judgement.Unconfirmed.class : Judgement.New.class;
-            return context.deserialize(json, fields.has("rule") ? Judgement.Known.class : other);
+        public Job deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
+            Map.Entry<String, JsonElement> only =
+                    json.getAsJsonObject().entrySet().iterator().next();
+            try {
+                return context.deserialize(
+                        only.getValue(),
+                        Class.forName(only.getKey(), false, Job.class.getClassLoader())
+                                .asSubclass(Job.class));
+            } catch (ClassNotFoundException | ClassCastException e) {
+                throw new JsonParseException(e);
+            }
+        }
+    }
+
+    /** From its name, a NUL and its text. */
+    private static KernelInput input(String text) {
+        String[] parts = text.split("\0", 2);
+        try {
+            return KernelCex.recognizes(parts[1])
+                    ? new KernelInput.Calls(parts[0], KernelCex.parse(parts[0], parts[1]))
+                    : new KernelInput.Steps(parts[0], Counterexamples.parse(parts[0], parts[1]));
+        } catch (CexException e) {
+            throw new IllegalArgumentException(e);
         }
     }
 

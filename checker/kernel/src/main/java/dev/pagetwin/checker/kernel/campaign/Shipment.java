@@ -1,66 +1,107 @@
 package dev.pagetwin.checker.kernel.campaign;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.search.Campaign;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Kernels;
+import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.search.cluster.Cluster;
 import dev.pagetwin.checker.stop.Stop;
 import java.io.IOException;
 import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
-import java.util.function.Function;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
 
 /**
- * A campaign on its way to a worker, which shares no file system with the driver.
+ * A campaign on its way to a worker, which shares no file system with the driver. The worker keeps its guests booted
+ * from job to job, until it gets another campaign or ends.
  *
  * @param encoded an {@link Origin}
  * @param files the kernel images and initramfs, by their paths on the driver
  */
-record Shipment(String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
+record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
     static final UUID PROCESS = UUID.randomUUID();
-
     private static final long serialVersionUID = 1L;
+
+    /** At most one. Its lock also keeps a thread that waits for the cache's file lock from releasing another's. */
+    private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 
     /** {@code process} and {@code cache} are the driver's. */
     record Origin(Campaign campaign, UUID process, Path cache, Mirror mirror) {}
 
-    /** Does some work on the campaign with this machine's copies of the guests. May throw {@link SetupException}. */
-    <T> T use(Stop stop, Function<Campaign, T> work) throws IOException {
+    private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idle) {
+        void close() {
+            pools.forEach(VmPool::close);
+            files.removeIf(file -> file.toFile().delete());
+        }
+    }
+
+    /** May throw {@link SetupException}, and what a {@link Runner} does. */
+    JobResult run(Job job, Stop stop) throws IOException {
+        Installed guests = installed(stop);
+        Worker idle = guests.idle.poll();
+        Worker worker = idle == null ? new Worker(guests.kernels, Stop.NEVER) : idle;
+        JobResult result = worker.run(job);
+        guests.idle.push(worker);
+        return result;
+    }
+
+    /** Ends the guests that this process has for it. */
+    void release() {
+        synchronized (INSTALLED) {
+            Stream.ofNullable(INSTALLED.remove(id)).forEach(Installed::close);
+        }
+    }
+
+    private Installed installed(Stop stop) throws IOException {
+        synchronized (INSTALLED) {
+            Installed guests = INSTALLED.get(id);
+            if (guests == null) {
+                INSTALLED.values().forEach(Installed::close);
+                INSTALLED.clear();
+                guests = install(stop);
+                INSTALLED.put(id, guests);
+            }
+            return guests;
+        }
+    }
+
+    private Installed install(Stop stop) throws IOException {
         Origin origin = Codec.decode(encoded, Origin.class);
         KernelCache cache = origin.process().equals(PROCESS) ? KernelCache.at(origin.cache()) : KernelCache.standard();
         Setup setup = new Setup(cache, origin.mirror(), line -> {}, doing -> {}, stop);
         Campaign campaign = origin.campaign();
-        VmConfig base = campaign.base();
-        Path directory = Files.createTempDirectory("pagetwin-session");
-        try {
-            return work.apply(campaign.on(
-                    install(campaign.vm(), setup, directory), base == null ? null : install(base, setup, directory)));
-        } finally {
-            Directories.delete(directory);
+        List<Path> copies = new ArrayList<>();
+        List<VmPool> pools = new ArrayList<>();
+        for (VmConfig vm : Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
+                .toList()) {
+            pools.add(new VmPool(setup.adopt(vm, receive(vm.image(), copies), receive(vm.initramfs(), copies))));
         }
+        Kernels kernels =
+                new Kernels(campaign.kernel(), campaign.patch(), pools.get(0), pools.size() > 1 ? pools.get(1) : null);
+        return new Installed(kernels, pools, copies, new ConcurrentLinkedDeque<>());
     }
 
-    private VmConfig install(VmConfig vm, Setup setup, Path directory) throws IOException {
-        Path image = receive(vm.image(), directory);
-        Path initramfs = receive(vm.initramfs(), directory);
-        // A thread that waits for the cache's file lock would release that of another thread.
-        synchronized (Shipment.class) {
-            return setup.adopt(vm, image, initramfs);
-        }
-    }
-
-    private Path receive(Path file, Path directory) throws IOException {
+    private Path receive(Path file, List<Path> copies) throws IOException {
         Cluster.Job<byte[]> content = files.get(file.toString());
         if (content == null) {
             throw new IllegalStateException(file + " was not sent");
         }
-        return Files.write(Files.createTempFile(directory, "guest", ""), content.run());
+        Path copy = Files.createTempFile("pagetwin-guest", "");
+        copy.toFile().deleteOnExit();
+        copies.add(copy);
+        return Files.write(copy, content.run());
     }
 }

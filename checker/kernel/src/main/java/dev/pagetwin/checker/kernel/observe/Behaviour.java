@@ -35,7 +35,7 @@ public final class Behaviour {
     /** A counter that is missing is 0, so a new one is no change until it counts. */
     private static final String ZERO = "0";
 
-    private static final Set<String> OCCUPANCY = Set.of("mincore", "SEEK_HOLE", "st_blocks");
+    private static final Set<String> HOLES = Set.of("SEEK_HOLE", "st_blocks");
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
     private static final String RESULT = "result of ";
     private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
@@ -60,7 +60,7 @@ public final class Behaviour {
     /**
      * Reads a trace from call {@code first} on, counted from 1.
      *
-     * @param start the {@link #counters} before the program. The boots of two kernels leave different ones.
+     * @param start the {@link #counters} before that call. The boots of two kernels leave different ones.
      */
     public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
         Behaviour seen = new Behaviour(program.calls().stream()
@@ -76,7 +76,7 @@ public final class Behaviour {
                 PageState.of(program, trace, index).forEach(seen::add);
                 seen.addFiles(trace.text(index), "of " + Arg.MM.text(call.mm()), start);
             } else {
-                seen.add(call, done.seen(), index == first ? "" : "after a trip to swap");
+                seen.add(call, done.seen(), index == first ? "" : "after swap-out");
             }
         }
         if (!PageState.reportsSharing(program)) {
@@ -110,10 +110,10 @@ public final class Behaviour {
                 .toList();
     }
 
-    /** Which pages exist. Unlike flags and counters, that has few values that a race may leave. */
-    public Map<Observable, String> occupancy() {
+    /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
+    public Map<Observable, String> afterRace() {
         Map<Observable, String> some = new LinkedHashMap<>(values);
-        some.keySet().removeIf(one -> !OCCUPANCY.contains(one.name()));
+        some.keySet().removeIf(one -> one.category() != Category.PAGE_STATE && !HOLES.contains(one.name()));
         return some;
     }
 

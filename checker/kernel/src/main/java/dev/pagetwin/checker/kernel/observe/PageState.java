@@ -61,6 +61,14 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             this(bits, bits.stream().mapToLong(Map.Entry::getValue).sum());
         }
 
+        /** 0 if none has this name. */
+        long named(String name) {
+            return bits.stream()
+                    .filter(bit -> bit.getKey().equals(name))
+                    .mapToLong(Map.Entry::getValue)
+                    .sum();
+        }
+
         String text(long word) {
             return word == 0
                     ? "empty"
@@ -113,6 +121,26 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
             return descriptor == 0 ? 0 : INVALID;
         }
         return descriptor & PTE.mask & Long.MAX_VALUE & ~INVALID | ((descriptor & INVALID) == 0 ? Long.MIN_VALUE : 0);
+    }
+
+    /**
+     * Whether the page has a bit of its PTE, pagemap entry or flags; or is {@code shared}, {@code resident} or {@code remote}.
+     *
+     * @throws IllegalArgumentException if there is no such property
+     */
+    public boolean has(String property) {
+        return switch (property) {
+            case "shared" -> mapcount > 1;
+            case "resident" -> resident == 1;
+            case "remote" -> node > 0;
+            default -> {
+                if ((PTE.named(property) | PAGEMAP.named(property) | FLAGS.named(property)) == 0) {
+                    throw new IllegalArgumentException("found " + property + ", expected a bit such as young");
+                }
+                yield (pte & PTE.named(property) | pagemap & PAGEMAP.named(property) | flags & FLAGS.named(property))
+                        != 0;
+            }
+        };
     }
 
     /** Without its place in the LRU lists, which would multiply the states of a search. */

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -456,14 +455,9 @@ public final class Runner implements AutoCloseable {
         return trace;
     }
 
-    /** The instructions of the functions in whose names a pattern is found. It may reset the VM. */
-    public BitSet instructionsOf(Pattern functions) {
-        return symbols().instructionsOf(functions);
-    }
-
-    /** The instructions of the functions that have one of these. It may reset the VM. */
-    public BitSet functionsWith(BitSet instructions) {
-        return symbols().functionsWith(instructions);
+    /** In the order of their instructions. It may reset the VM. */
+    public List<KernelFunction> functions() {
+        return symbols().functions();
     }
 
     /** It may leave the VM in another state, so it is only for failures that count as a crash. */

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.kernel.oracle;
 
 import dev.pagetwin.checker.kernel.vm.Trace;
-import java.util.BitSet;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -42,26 +42,18 @@ final class Symbols {
         return frame(address).replaceFirst("[.+].*", "");
     }
 
-    /** Numbered as by {@link Trace#instruction}. */
-    BitSet instructionsOf(Pattern functions) {
-        return instructionsOf((name, range) -> functions.matcher(name).find());
-    }
-
-    /** Those of the functions that have one of these. */
-    BitSet functionsWith(BitSet some) {
-        return instructionsOf((name, range) -> !some.get(range[0], range[1]).isEmpty());
-    }
-
-    private BitSet instructionsOf(BiPredicate<String, int[]> wanted) {
-        BitSet instructions = new BitSet();
+    /** In the order of their instructions. */
+    List<KernelFunction> functions() {
+        List<KernelFunction> functions = new ArrayList<>();
         names.forEach((start, name) -> {
             Long end = names.higherKey(start);
-            int[] range = {Trace.instruction(start), end == null ? 0 : Trace.instruction(end)};
-            if (range[0] < range[1] && wanted.test(name, range)) {
-                instructions.set(range[0], range[1]);
+            if (end != null && Trace.instruction(start) < Trace.instruction(end)) {
+                functions.add(
+                        new KernelFunction(name.split("\\.", 2)[0], Trace.instruction(start), Trace.instruction(end)));
             }
         });
-        return instructions;
+        functions.sort(Comparator.comparingInt(KernelFunction::start));
+        return functions;
     }
 
     /** A line for each frame, as in the kernel's reports. */

@@ -1,86 +1,214 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.search.Transition.Result;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.stream.IntStream;
 
-/**
- * The programs that reached new kernel code.
- *
- * @param entries those that did so on this kernel
- * @param imported those of earlier runs, perhaps on other kernels, that have not run here yet
- */
-public record Corpus(List<Entry> entries, List<Program> imported) {
-    public static final Corpus EMPTY = new Corpus(List.of(), List.of());
+/** All that the strategies of one search have learnt together. Not thread-safe. */
+public final class Corpus {
+    /** Later transitions are only counted, unless they are of interest. */
+    private static final int MAX_KEPT = 300_000;
 
-    static final int MAX_EXPORTED = 1000;
+    /** How near a transition has come to the patch. */
+    public enum Distance {
+        /** It ran a changed instruction, differs from the base, or there is no patch. */
+        HIT,
+        /** It entered a changed function. */
+        NEAR,
+        FAR
+    }
 
-    /** Code that ran more often than this is found again without help. */
-    private static final int RARE = 10;
+    /** A transition that was the first to do something. The lower its rank, the more that matters. */
+    public record Entry(Transition transition, Distance distance, int rank) {}
+
+    private final Kernels kernels;
+    private final boolean indexing;
+    private final StartStates valid;
+    private final JobResult total = JobResult.empty();
+    private final Map<State, Transition> transitions = new LinkedHashMap<>();
+    private final Set<State> failedPrivately = new HashSet<>();
+    private final List<Entry> entries = new ArrayList<>();
+    private final Set<List<Object>> seen = new HashSet<>();
+    private final Map<Distance, BitSet> code = new EnumMap<>(Distance.class);
+    private final Map<Call, Distance> distances = new HashMap<>();
+    private boolean hit;
+    private boolean changesBehaviour;
+
+    /** A search that is {@code indexing} wants only the code that calls run. */
+    public Corpus(Kernels kernels, boolean indexing) {
+        this.kernels = kernels;
+        this.indexing = indexing;
+        this.valid = new StartStates(kernels.features());
+    }
+
+    public boolean indexing() {
+        return indexing;
+    }
+
+    public StartStates valid() {
+        return valid;
+    }
+
+    /** The instructions that the calls of transitions have run. */
+    public BitSet ranByCalls() {
+        BitSet all = new BitSet();
+        code.values().forEach(all::or);
+        return all;
+    }
+
+    public Kernels kernels() {
+        return kernels;
+    }
+
+    void add(JobResult result) {
+        total.coverage().or(result.coverage());
+        total.branches().addAll(result.branches());
+        total.statistics().add(result.statistics());
+        total.changedRaces().addAll(result.changedRaces());
+        total.replayed().addAll(result.replayed());
+        result.transitions().forEach(made -> add(made.transition(), made.code()));
+    }
+
+    private void add(Transition one, Code ran) {
+        if (one.result() == Result.FAILED_PRIVATELY) {
+            failedPrivately.add(one.after());
+        }
+        boolean differs = !one.differences().isEmpty();
+        if (transitions.size() < MAX_KEPT || differs || one.failed()) {
+            transitions.merge(
+                    one.from().then(one.move()),
+                    one,
+                    (old, now) -> now.result().compareTo(old.result()) > 0 ? now : old);
+        }
+        if (one.failed()) {
+            return;
+        }
+        Distance distance = one.ranPatch() || differs || !kernels.directed()
+                ? Distance.HIT
+                : one.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
+        if (!differs) {
+            distances.merge(one.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+        }
+        hit |= one.ranPatch();
+        changesBehaviour |= differs && one.ranPatch();
+        boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
+        int rank = one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, newCode);
+        if (rank >= 0) {
+            // Any difference in the many calls that an idle transition stands for gives it a new path.
+            entries.add(new Entry(one, distance, rank + (one.idle() ? 2 : 0)));
+        }
+    }
+
+    /** The position of the first thing that is new about a transition, or -1. */
+    private int rank(Transition one, boolean newCode) {
+        Reach reach = one.reach();
+        List<Object> path =
+                List.of(reach.path(), reach.differs(), one.idle(), one.move().injected());
+        Call kind =
+                one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
+        boolean newDifference = false;
+        for (Behaviour.Difference difference : one.differences()) {
+            newDifference |= isNew(difference.observable().name());
+        }
+        boolean newValue = isNew(path, "after", one.from().last().type());
+        boolean newValueForType = false;
+        for (Dimension.Value value : one.from().start().values()) {
+            newValue |= isNew(path, value);
+            newValueForType |= isNew(path, value, kind.type());
+        }
+        return List.of(
+                        isNew(path) | newDifference,
+                        isNew(path, kind.type()) | isNew(path, reach.context()),
+                        newCode | isNew(path, kind) | newValue,
+                        isNew(path, reach.context(), kind.type()),
+                        newValueForType)
+                .indexOf(true);
+    }
+
+    private boolean isNew(Object... feature) {
+        return seen.add(List.of(feature));
+    }
+
+    /** It only grows. */
+    public List<Entry> entries() {
+        return entries;
+    }
 
     /**
-     * A program whose last step was the first to run some instructions.
-     *
-     * @param instructions a few of those
-     * @param attention grows when another program runs them too, and with the work spent on this one
-     * @param trimmed whether the calls that it does not need have been looked for
+     * The greatest distance that is worth work. Code for errors and races does not run by itself, so a call that
+     * enters its function counts while a changed instruction has not run. Any call does while a changed function has not.
      */
-    public record Entry(Program program, List<Integer> instructions, int attention, boolean trimmed) {
-        boolean reachedBy(Outcome outcome) {
-            for (int instruction : instructions) {
-                if (!outcome.trace().coverage().get(instruction)) {
-                    return false;
-                }
-            }
-            return true;
+    public Distance horizon() {
+        BitSet ran = total.coverage();
+        int[] functions = kernels.patch().functions().bounds();
+        int[] changed = kernels.patch().changed().bounds();
+        if (!hit
+                || IntStream.range(0, functions.length / 2)
+                        .anyMatch(i ->
+                                ran.get(functions[2 * i], functions[2 * i + 1]).isEmpty())) {
+            return Distance.FAR;
         }
-
-        Entry attended(int more) {
-            return new Entry(program, instructions, attention + more, trimmed);
-        }
+        return IntStream.range(0, changed.length / 2)
+                        .anyMatch(i -> ran.nextClearBit(changed[2 * i]) < changed[2 * i + 1])
+                ? Distance.NEAR
+                : Distance.HIT;
     }
 
-    /** One of {@code shares} disjoint parts. */
-    Corpus share(int index, int shares) {
-        return new Corpus(deal(entries, index, shares), deal(imported, index, shares));
+    /** The nearest that such a move has come to the patch, in any state. */
+    public Distance distance(Move move) {
+        return distances.getOrDefault(move.kind(), Distance.FAR);
     }
 
-    private static <T> List<T> deal(List<T> all, int index, int shares) {
-        List<T> hand = new ArrayList<>();
-        for (int i = index; i < all.size(); i += shares) {
-            hand.add(all.get(i));
-        }
-        return hand;
+    public boolean made(State from, Move move) {
+        return transitions.containsKey(from.then(move));
     }
 
-    Corpus plus(Corpus other) {
-        return new Corpus(
-                Stream.concat(entries.stream(), other.entries.stream()).toList(),
-                Stream.concat(imported.stream(), other.imported.stream()).toList());
+    /** Whether a transition has run the patch. */
+    public boolean hit() {
+        return hit;
     }
 
-    private static boolean continues(Program longer, Program start) {
-        int size = start.calls().size();
-        return longer.calls().size() > size
-                && longer.setup().equals(start.setup())
-                && longer.calls().subList(0, size).equals(start.calls());
+    /** Whether a transition that ran the patch differs from the base. That is not confirmed yet. */
+    public boolean changesBehaviour() {
+        return changesBehaviour;
     }
 
-    /** The programs for a later run. The shortest come first, since it may not have the time for all. */
-    public List<Program> exported() {
-        List<Program> rare = entries.stream()
-                .filter(entry -> entry.trimmed() || entry.attention() <= RARE)
-                .map(Entry::program)
+    /** Whether the way to a state may show a security bug. */
+    public boolean isPrivate(State state) {
+        return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
+    }
+
+    /** Shortest first. One that goes on from a private failure counts as one too, even if it was made before. */
+    public List<Transition> transitions() {
+        return transitions.values().stream()
+                .map(one -> isPrivate(one.after()) ? one.with(Result.FAILED_PRIVATELY) : one)
+                .sorted(Comparator.comparingInt(one -> one.program().calls().size()))
                 .toList();
-        Stream<Program> longest =
-                rare.stream().filter(program -> rare.stream().noneMatch(other -> continues(other, program)));
-        return Stream.concat(longest, imported.stream())
-                .distinct()
-                .sorted(Comparator.comparing(program -> program.calls().size()))
-                .limit(MAX_EXPORTED)
-                .toList();
+    }
+
+    /** The sum of all results, without their transitions, leads, schedules and failures. */
+    public JobResult total() {
+        return total;
+    }
+
+    public BitSet coverage() {
+        return total.coverage();
     }
 }

@@ -7,25 +7,39 @@ import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.monitor.Exemption;
 import dev.pagetwin.spec.monitor.MmuChecks;
 import dev.pagetwin.spec.monitor.MmuRule;
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** What a search did, so that a pass can say what was tested. Counters have names such as {@code call mmap}. */
 public final class Statistics {
-    /** The number of sessions that have run. */
-    public static final String SESSIONS = "sessions";
-    /** The part of the budget that is used up, in calls. */
-    public static final String SPENT = "budget spent";
+    /** The work done; see {@link Budget}. */
+    public static final String STEPS = "steps";
+
+    /** The tests of each strategy: the plural of its {@link Strategy.Name#unit}. */
+    public static final String TRANSITIONS = "transitions",
+            REPLAYED = "counterexamples",
+            INJECTED = "injected failures",
+            SCHEDULES = "schedules",
+            CALLS = "calls";
+
+    public static final String CHECKED_FOR_LEAKS = "transitions and schedules checked for leaks",
+            CHECKED_FOR_REGRESSIONS = "programs checked for regressions",
+            CAPPED = "calls with more to inject",
+            OVERLAPPED = "schedules whose calls overlapped",
+            PREEMPTED_TWICE = "schedules with two preemptions",
+            ON_TWO_CPUS = "schedules on two CPUs",
+            RACES_COMPARED = "outcomes of races compared with the base",
+            RACES_UNDECIDED = "outcomes of races that the base may not have";
+
+    /** The prefix of the counters of schedules for each type of racing call. */
+    public static final String RACING = "racing ";
 
     /** The prefixes of the counters for each {@link MmuRule}, {@link Exemption} and invariant. */
     public static final String MONITOR = "monitor ", EXEMPTION = "exemption ", INVARIANT = "invariant ";
 
     /** The steps after which the state was read, and those after which the kernel was not at rest. */
     public static final String STATES = "states read", BUSY_STATES = "states not at rest";
-
-    static final String TRIAGE = "cost of triage";
 
     private final SortedMap<String, Long> counters = new TreeMap<>();
 
@@ -65,28 +79,16 @@ public final class Statistics {
         }
     }
 
-    void add(Outcome outcome) {
-        addChecks(outcome);
+    /** Counts the calls of a random program. */
+    public void add(Outcome outcome) {
         add("programs", 1);
-        add("calls", outcome.judged());
+        add(CALLS, outcome.judged());
 
-        add("swap " + Arg.SWAP.text(outcome.program().setup().get(Arg.SWAP)), outcome.judged());
         add("abandoned " + outcome.abandoned(), outcome.abandoned() == null ? 0 : 1);
         for (int i = 1; i <= outcome.judged(); i++) {
             Call call = outcome.program().calls().get(i - 1);
             Trace.Completion done = outcome.trace().completion(i);
-            Trace.Completion next = outcome.trace().completion(i + 1);
-            add(
-                    "calls unchecked",
-                    outcome.program().setup().has(Arg.UNCHECKED) || call.type().invisible() ? 1 : 0);
-            if (done != null) {
-                add("call " + call.type().text(), done.seen().result() >= 0 ? 1 : 0);
-                add("injected failures", done.injected() || call.has(Arg.KILL) ? 1 : 0);
-                if (call.has(Arg.RACE) && next != null && next.start() > done.start() && next.start() < done.end()) {
-                    add("races", 1);
-                    add("races on two CPUs", outcome.program().setup().has(Arg.CPUS) ? 1 : 0);
-                }
-            }
+            add("call " + call.type().text(), done != null && done.seen().result() >= 0 ? 1 : 0);
         }
     }
 

@@ -14,13 +14,6 @@ public record Bug(Signature signature, Judgement judgement, int count) {
         return judgement instanceof Judgement.Known;
     }
 
-    /** Whether the base has shown a failure with this title. A patch may rename the function that crashes. */
-    boolean seenOnBase() {
-        return judgement instanceof Judgement.Known known
-                && known.rule() != Judgement.Rule.BASE_FAILS_TOO
-                && known.rule() != Judgement.Rule.OTHER_TIMING;
-    }
-
     public boolean isNew() {
         return judgement instanceof Judgement.New;
     }

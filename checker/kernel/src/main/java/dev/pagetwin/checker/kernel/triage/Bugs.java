@@ -6,8 +6,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Groups failures into bugs, and spares the {@link Judge} those that cannot change the verdict. Not thread-safe. */
@@ -17,8 +15,8 @@ public final class Bugs {
 
     private final Judge judge;
     private final Listener listener;
-    private final List<Bug> earlier;
-    private final List<Bug> bugs;
+
+    private final List<Bug> bugs = new ArrayList<>();
     /** Of the failures that were judged although they look like an earlier bug. */
     private final Set<Signature> doubted = new HashSet<>();
 
@@ -29,43 +27,17 @@ public final class Bugs {
             return () -> {};
         }
 
-        /** Runs the long work on a failure that may be new. */
-        default Judgement during(Supplier<Judgement> work) {
-            return work.get();
-        }
-
         /** A failure has been judged, and is the first of its bug. */
         default void found(Bug bug) {}
     }
 
-    /** {@code earlier} are bugs that were found elsewhere. */
-    public Bugs(Judge judge, Listener listener, List<Bug> earlier) {
+    public Bugs(Judge judge, Listener listener) {
         this.judge = judge;
         this.listener = listener;
-        this.earlier = List.copyOf(earlier);
-        this.bugs = new ArrayList<>(earlier);
-        earlier.stream().filter(Bug::seenOnBase).forEach(bug -> judge.remember(bug.signature()));
     }
 
     public List<Bug> all() {
         return bugs;
-    }
-
-    /** Whether a leak of this gauge was reported already, and no further one could change the verdict. */
-    public boolean settled(String gauge) {
-        return bugs.stream()
-                .map(bug -> bug.finding().failure())
-                .anyMatch(leak ->
-                        leak.kind() == Failure.Kind.LEAK && leak.subject().equals(gauge) && judge.excusesAll(leak));
-    }
-
-    /** The bugs that were hit here, with the number of these hits. */
-    public List<Bug> hit() {
-        return IntStream.range(0, bugs.size())
-                .mapToObj(i -> bugs.get(i)
-                        .seenAgain(i < earlier.size() ? -earlier.get(i).count() : 0))
-                .filter(bug -> bug.count() > 0)
-                .toList();
     }
 
     /**
@@ -89,12 +61,6 @@ public final class Bugs {
         return bug;
     }
 
-    /** Compares a program with the base, if there is one. Null unless it shows a regression. */
-    public @Nullable Bug addRegression(Program program) {
-        Finding finding = judge.regression(List.of(), program);
-        return finding == null ? null : add(finding);
-    }
-
     /** Adds a failure, and returns its bug. Null if it was only a cache that filled. */
     public @Nullable Bug add(Finding raw) {
         if (judge.isCache(raw)) {
@@ -113,7 +79,7 @@ public final class Bugs {
             return seenAgain(alike.get(0));
         }
         Runnable discard = listener.save(raw);
-        Judgement judgement = listener.during(() -> judge.judge(raw, true));
+        Judgement judgement = judge.judge(raw, true);
         Bug bug = merged(new Bug(judgement.finding().signature(), judgement, 1));
         if (bug.known() || bug.count() > 1) {
             discard.run();

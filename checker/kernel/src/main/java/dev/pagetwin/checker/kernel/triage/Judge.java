@@ -84,11 +84,6 @@ public final class Judge {
                 && raw.repeatedOn(tested) == null;
     }
 
-    /** Runs programs on both kernels. Null unless a call of the last works only on the base. */
-    public @Nullable Finding regression(List<Program> earlier, Program program) {
-        return base == null ? null : new Regressions(tested, base, kernel, stop).in(earlier, program);
-    }
-
     /** Confirms a failure, shrinks it if asked to, and compares the two kernels on the result. */
     public Judgement judge(Finding raw, boolean shrink) {
         if (raw.failure().kind() == Failure.Kind.REGRESSION && base != null) {

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
-record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
+public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
     /** They span a timer tick, and a batch of the per-CPU page lists. */
     private static final List<Disturbance> DISTURBANCES = IntStream.rangeClosed(1, 24)
             .mapToObj(i -> new Disturbance(170 * i, 3 * i))
@@ -23,8 +23,7 @@ record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
     private static final int REPEATS = DISTURBANCES.size() / 4;
 
     /** Null if the program has none. The later calls are left out, since they may show a bug of the base. */
-    @Nullable
-    Finding in(List<Program> earlier, Program program) {
+    public @Nullable Finding in(List<Program> earlier, Program program) {
         Outcome ours = tested.run(earlier, program, false);
         Failure failure =
                 Regression.possible(ours, 1) ? Regression.between(base.run(earlier, program, false), ours) : null;

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.triage;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -47,6 +48,11 @@ public final class Timing {
      * recorded failure. Every other failure on the way counts too.
      */
     public static Replay replay(Runner runner, Finding finding) {
+        return replay(runner, finding, Code.NONE);
+    }
+
+    /** The same, but with no other timings if the last program runs none of some code. */
+    public static Replay replay(Runner runner, Finding finding, Code wanted) {
         List<Finding> found = new ArrayList<>();
         for (int i = 0; i < finding.earlier().size(); i++) {
             Finding part = finding.through(i);
@@ -54,7 +60,9 @@ public final class Timing {
         }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         int[] variants = {0};
-        if (!collect(finding, exact, found) && !exact.crashed()) {
+        if (!collect(finding, exact, found)
+                && !exact.crashed()
+                && (wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty())) {
             vary(runner, finding, variant -> {
                 variants[0]++;
                 return collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found);

@@ -5,14 +5,12 @@ import dev.pagetwin.spec.syscall.Observation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -206,21 +204,6 @@ public final class Trace {
         return ran;
     }
 
-    /**
-     * The instructions that ran during a call and are not {@code known}. Those that the program had run before may
-     * be left out.
-     */
-    public int[] newInstructions(int call, BitSet known) {
-        return reached.stream()
-                .filter(some -> some.call() == call)
-                .flatMapToLong(some -> LongStream.of(some.blocks()))
-                .filter(block -> known.nextClearBit(start(block)) < end(block))
-                .boxed()
-                .flatMapToInt(block -> IntStream.range(start(block), end(block)))
-                .filter(instruction -> !known.get(instruction))
-                .toArray();
-    }
-
     /** Adds the kernel instructions that ran since the last pause. */
     public void addCoverageTo(BitSet ran) {
         for (Reached some : sincePause()) {
@@ -236,8 +219,13 @@ public final class Trace {
 
     /** The outcomes of marked branches since the last pause. */
     public List<Branch> branches() {
+        return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
+    }
+
+    /** Those of them that some calls were the first to have. */
+    public List<Branch> branches(int first, int last) {
         List<Branch> branches = new ArrayList<>();
-        for (Reached some : sincePause()) {
+        for (Reached some : sincePause(first, last)) {
             for (long block : some.blocks()) {
                 if (length(block) == 0) {
                     branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
@@ -247,64 +235,23 @@ public final class Trace {
         return branches;
     }
 
-    /** The first instruction of each block that ran in the first call after a pause. */
-    public int[] blocks(int call) {
-        long[] blocks = blocksOf(call, call);
-        int[] starts = new int[blocks.length];
-        for (int i = 0; i < blocks.length; i++) {
-            starts[i] = start(blocks[i]);
-        }
-        return starts;
+    /** The same instructions as {@link #coverage}. */
+    public Code code() {
+        return Code.of(coverage());
     }
 
-    /**
-     * A hash of the way that the first call after a pause took through the marks: of those that ran, and of the outcomes
-     * of their branches. It is 0 only if none ran.
-     */
-    public int path(int call, BitSet marks) {
-        return path(blocksOf(call, call), marks);
+    /** The instructions that some calls ran. Those that had run before them, since the last pause, may be left out. */
+    public Code code(int first, int last) {
+        return Code.of(sincePause(first, last).stream()
+                .flatMapToLong(some -> LongStream.of(some.blocks()))
+                .map(block -> (long) start(block) << Integer.SIZE | end(block))
+                .toArray());
     }
 
-    /**
-     * The same for the calls of a race. It goes by instructions and branches, since an interrupt ends a block wherever it hits.
-     */
-    public int path(int first, int last, BitSet marks) {
-        BitSet ran = new BitSet();
-        int lowest = marks.nextSetBit(0);
-        int outcomes = 0;
-        for (long block : blocksOf(first, last)) {
-            if (length(block) == 0) {
-                outcomes += Long.hashCode(block * block);
-            } else if (marks.get(start(block))) {
-                ran.set(start(block) - lowest, end(block) - lowest);
-            }
-        }
-        return ran.hashCode() + outcomes;
-    }
-
-    private static int path(long[] blocks, BitSet marks) {
-        int lowest = marks.nextSetBit(0);
-        int limit = marks.length();
-        IntStream.Builder marked = IntStream.builder();
-        for (long block : blocks) {
-            int start = start(block);
-            int end = start + length(block);
-            if (start == end
-                    || lowest < end && start < limit && !marks.get(start, end).isEmpty()) {
-                marked.add(Long.hashCode(block));
-            }
-        }
-        int[] steps = marked.build().sorted().toArray();
-        return steps.length == 0 ? 0 : Arrays.hashCode(steps) | 1;
-    }
-
-    private long[] blocksOf(int first, int last) {
+    private List<Reached> sincePause(int first, int last) {
         return sincePause().stream()
                 .filter(some -> first <= some.call() && some.call() <= last)
-                .map(Reached::blocks)
-                .reduce((some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more))
-                        .toArray())
-                .orElse(new long[0]);
+                .toList();
     }
 
     /** The files that {@code observe} has read. */

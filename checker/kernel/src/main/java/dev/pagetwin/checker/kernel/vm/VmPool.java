@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
@@ -14,6 +15,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Map<Call, Deque<Vm>> idle = new HashMap<>();
 
     private @Nullable String symbols;
+    private @Nullable VmPool recording;
 
     public VmPool(Vm.Image image) {
         this.image = image;
@@ -66,8 +68,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public Vm.@Nullable Image recording() {
-        return image.recording();
+    public synchronized Vm.@Nullable Image recording() {
+        Vm.Image slower = image.recording();
+        recording = recording == null && slower != null ? new VmPool(slower) : recording;
+        return recording;
     }
 
     /** Ends the VMs that nobody uses. */
@@ -75,5 +79,6 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     public synchronized void close() {
         idle.values().forEach(vms -> vms.forEach(Vm::close));
         idle.clear();
+        Stream.ofNullable(recording).forEach(VmPool::close);
     }
 }

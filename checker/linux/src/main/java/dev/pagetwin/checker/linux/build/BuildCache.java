@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.search.CorpusFile;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.io.Closeable;
@@ -24,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The built kernels and their workspaces, in {@code builds} below the cache directory, and the corpus. */
+/** The built kernels and their workspaces, in {@code builds} below the cache directory. */
 public final class BuildCache implements Closeable {
     /** The environment variable that limits the size of {@link #root}. */
     static final String LIMIT = "PAGETWIN_CACHE_GB";
@@ -38,7 +37,7 @@ public final class BuildCache implements Closeable {
     private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
 
     private final Path root;
-    private final Path corpus;
+
     private final Map<Path, FileLock> used = new HashMap<>();
 
     /** The directories whose subdirectories can be evicted. */
@@ -51,11 +50,11 @@ public final class BuildCache implements Closeable {
         TRASH
     }
 
-    /** A kernel, a workspace or the corpus. */
+    /** A kernel or a workspace. */
     public record Entry(Path directory, String description, long bytes) {}
 
     public BuildCache(Path cacheDirectory) {
-        corpus = cacheDirectory.resolve(CorpusFile.DIRECTORY);
+
         try {
             root = cacheDirectory.resolve("builds").toFile().getCanonicalFile().toPath();
         } catch (IOException e) {
@@ -168,22 +167,20 @@ public final class BuildCache implements Closeable {
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be read, " + Output.reason(e));
         }
-        if (Files.exists(corpus)) {
-            entries.add(new Entry(corpus, "corpus of the search", Directories.size(corpus)));
-        }
+
         return entries;
     }
 
-    /** Deletes all builds and the corpus, and returns the bytes freed. Stops at one that is in use. */
+    /** Deletes all builds, and returns the bytes freed. Stops at one that is in use. */
     public long clean() {
-        long bytes = Directories.size(root) + Directories.size(corpus);
+        long bytes = Directories.size(root);
         try {
             for (Path entry : entries(Kind.values())) {
                 if (!evict(entry)) {
                     throw new BadInput(entry + ": in use by a running command; try again when it has ended");
                 }
             }
-            Directories.delete(corpus);
+
         } catch (IOException e) {
             throw new BadInput(root + ": cannot be cleaned, " + Output.reason(e));
         }

@@ -2,21 +2,19 @@ package dev.pagetwin.checker.linux.html;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.pagetwin.checker.kernel.explore.Change;
-import dev.pagetwin.checker.kernel.explore.Exploration;
-import dev.pagetwin.checker.kernel.explore.Root;
-import dev.pagetwin.checker.kernel.explore.State;
-import dev.pagetwin.checker.kernel.explore.Transition;
+import dev.pagetwin.checker.kernel.compare.Change;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.spec.syscall.Call;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
-/** The states and calls of a breadth-first search, as the data from which {@code matrix.js} draws its tables. */
+/** The states and calls of a search, as the data from which {@code matrix.js} draws its tables. */
 public final class Matrix {
     /** The marks of a cell, as in {@code matrix.js}. Of several calls of one type, a cell shows the highest. */
     private enum Mark {
@@ -27,56 +25,63 @@ public final class Matrix {
         FAILED
     }
 
-    private final Map<Transition, String> changed = new IdentityHashMap<>();
-    private final Map<State, List<Transition>> byState = new HashMap<>();
+    private final Map<State, String> changed = new HashMap<>();
+    private final Map<State, List<Transition>> byState = new LinkedHashMap<>();
+    private final Map<State, List<PageState>> pages = new HashMap<>();
 
     /** Each text is stored once, and named by its index. */
     private final Map<String, Integer> texts = new LinkedHashMap<>();
 
-    private Matrix(Exploration search, List<Transition> shown) {
-        for (Change change : search.behaviour().changes()) {
+    private Matrix(List<Transition> shown, List<Change> changes) {
+        for (Change change : changes) {
             String name = change.difference().observable().name();
             for (Transition one : change.transitions()) {
                 one.differences().stream()
                         .filter(difference -> difference.observable().name().equals(name))
                         .findFirst()
-                        .ifPresent(difference -> changed.put(one, difference.toString()));
+                        .ifPresent(difference -> changed.put(one.from().then(one.move()), difference.toString()));
             }
         }
+        shown.forEach(one -> pages.put(one.after(), one.pages()));
         shown.forEach(one ->
                 byState.computeIfAbsent(one.from(), any -> new ArrayList<>()).add(one));
     }
 
-    /** Only the transitions that are {@code shown} get a cell. */
-    public static JsonObject of(Exploration search, List<Transition> shown) {
-        Matrix matrix = new Matrix(search, shown);
-        JsonArray roots = Json.array(search.roots(), root -> matrix.root(root, search.expanded()));
-        return Json.object("roots", roots, "texts", Json.strings(new ArrayList<String>(matrix.texts.keySet())));
+    /** It has a table for each backing and folio size. */
+    public static JsonObject of(List<Transition> shown, List<Change> changes) {
+        Matrix matrix = new Matrix(shown, changes);
+        Map<String, JsonArray> states = new TreeMap<>();
+        matrix.byState.forEach((state, made) -> states.computeIfAbsent(
+                        state.start().get("backing") + "," + state.start().get("folio"), any -> new JsonArray())
+                .add(matrix.state(state, made)));
+        JsonArray tables = new JsonArray();
+        states.forEach((name, some) -> tables.add(Json.object("name", name, "states", some)));
+        return Json.object("tables", tables, "texts", Json.strings(new ArrayList<String>(matrix.texts.keySet())));
     }
 
-    private JsonObject root(Root root, List<State> states) {
-        List<State> own = states.stream()
-                .filter(state -> state.root().equals(root) && byState.containsKey(state))
-                .toList();
-        return Json.object(
-                "name", root.name(), "program", root.program().toString(), "states", Json.array(own, this::state));
-    }
-
-    private JsonObject state(State state) {
+    private JsonObject state(State state, List<Transition> made) {
+        List<String> lines = made.get(0).program().toString().lines().toList();
+        List<String> path = lines.subList(0, lines.size() - 1);
         JsonArray cells = new JsonArray();
-        for (Transition one : byState.getOrDefault(state, List.of())) {
+        for (Transition one : made) {
             cells.add(index(one.call().toString()));
             cells.add(mark(one).ordinal());
-            cells.add(index(changed.getOrDefault(one, "")));
+            cells.add(index(changed.getOrDefault(state.then(one.move()), "")));
         }
         return Json.object(
-                "steps", Json.strings(state.steps().stream().map(Call::toString).toList()),
+                "start",
+                state.start().toString(),
+                "program",
+                String.join("\n", path),
+                "steps",
+                Json.strings(path.subList(path.size() - state.depth(), path.size())),
                 "pages",
-                        Json.strings(state.pages().stream()
-                                .map(Object::toString)
-                                .distinct()
-                                .toList()),
-                "transitions", cells);
+                Json.strings(pages.getOrDefault(state, List.of()).stream()
+                        .map(Object::toString)
+                        .distinct()
+                        .toList()),
+                "transitions",
+                cells);
     }
 
     private Mark mark(Transition transition) {
@@ -86,7 +91,9 @@ public final class Matrix {
         if (transition.result() == Transition.Result.MISSED_PATCH) {
             return Mark.MISSED_PATCH;
         }
-        return changed.containsKey(transition) ? Mark.CHANGED : transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
+        return changed.containsKey(transition.from().then(transition.move()))
+                ? Mark.CHANGED
+                : transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
     }
 
     private int index(String text) {

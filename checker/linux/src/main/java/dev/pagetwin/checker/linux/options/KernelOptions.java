@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.fetch.BuiltKernel;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.search.Progress;
@@ -13,7 +14,9 @@ import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -48,6 +51,14 @@ public final class KernelOptions {
     @Option(names = "--fail-fast", description = "End the search on a kernel at the first new failure.")
     private boolean failFast;
 
+    @Option(
+            names = "--strategy",
+            paramLabel = "NAME",
+            split = ",",
+            description =
+                    "Search a kernel only in this way: breadth-first, replay, fault-injection, races or random. Repeatable.")
+    private List<String> strategies = new ArrayList<>();
+
     @Mixin
     private MirrorOptions mirror = new MirrorOptions();
 
@@ -56,6 +67,19 @@ public final class KernelOptions {
 
     public boolean failFast() {
         return failFast;
+    }
+
+    /** All, unless the user has named some. */
+    public Set<Strategy.Name> strategies() {
+        Set<Strategy.Name> chosen = EnumSet.allOf(Strategy.Name.class);
+        List<String> names = chosen.stream().map(Strategy.Name::toString).toList();
+        for (String name : strategies) {
+            if (!names.contains(name)) {
+                throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
+            }
+        }
+        chosen.removeIf(one -> !strategies.isEmpty() && !strategies.contains(one.toString()));
+        return chosen;
     }
 
     /** Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable. */

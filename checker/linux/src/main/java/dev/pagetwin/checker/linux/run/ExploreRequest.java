@@ -1,29 +1,42 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.explore.Root;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.target.BadInput;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
- * The options of a breadth-first search of a kernel.
+ * The options of a complete search of a kernel.
  *
- * @param depth the number of calls after a root, at least 1
- * @param roots their names; empty for all
+ * @param depth the number of calls after a start state, at least 1
+ * @param states each a few values, such as {@code backing=shared,folio=pmd}; empty for all start states
  */
-public record ExploreRequest(int depth, List<String> roots) {
-    /** Throws {@link BadInput} if a root does not exist. */
+public record ExploreRequest(int depth, List<String> states) {
+    /** Throws {@link BadInput} if a value does not exist, or no kernel could have a state. */
     public ExploreRequest {
-        for (String name : roots) {
-            if (!Root.names().contains(name)) {
-                throw new BadInput("--root: found " + name + ", expected one of " + String.join(", ", Root.names()));
-            }
-        }
+        startsIn(states, new StartStates(new Capabilities("", 4096, Map.of(), true)), "");
     }
 
-    List<Root> rootsOn(Capabilities kernel) {
-        return Root.all(kernel).stream()
-                .filter(root -> roots.isEmpty() || roots.contains(root.name()))
-                .toList();
+    List<StartState> starts(StartStates valid, Dice dice) {
+        return states.isEmpty() ? valid.covering(dice) : startsIn(states, valid, " on this kernel");
+    }
+
+    private static List<StartState> startsIn(List<String> states, StartStates valid, String where) {
+        List<StartState> starts = new ArrayList<>();
+        for (String text : states) {
+            try {
+                starts.add(Optional.ofNullable(valid.vary(StartState.DEFAULT, StartState.valuesIn(text)))
+                        .orElseThrow(() -> new IllegalArgumentException("found " + text
+                                + ", expected values that go together" + where + " (see list states)")));
+            } catch (IllegalArgumentException e) {
+                throw new BadInput("--state: " + e.getMessage());
+            }
+        }
+        return starts.stream().distinct().toList();
     }
 }

@@ -109,9 +109,9 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         if (bug.judgement() instanceof Judgement.Known known) {
             note = "; known by rule " + known.rule().text();
         } else if (bug.judgement() instanceof Judgement.Unconfirmed unconfirmed) {
-            String seed = target.search().repeatable(context) ? "; found with --seed " + context.seed() : "";
+
             note = "; not confirmed" + (target.base() == null ? "" : " as new") + ": "
-                    + unconfirmed.why().text() + seed;
+                    + unconfirmed.why().text();
             // Without a base the kernel has failed in any case. With one, nothing shows that the patch is the cause.
             verdict = target.base() == null ? Verdict.FAIL : Verdict.INCONCLUSIVE;
         }

@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.html.Matrix;
 import dev.pagetwin.checker.linux.html.PatchPage;
 import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.report.Colours;
@@ -150,7 +149,7 @@ record KernelReport(KernelResult result, String passed) {
             return texts.stream().map(Output::oneLine).toList();
         }
         List<String> lines = new ArrayList<>();
-        int shown = brief && texts.size() > NOTES_SHOWN + 1 ? NOTES_SHOWN : texts.size();
+        int shown = brief && topic != Topic.TESTED && texts.size() > NOTES_SHOWN + 1 ? NOTES_SHOWN : texts.size();
         texts.subList(0, shown).forEach(text -> lines.addAll(wrap(lines.isEmpty() ? topic.label() : "", text)));
         lines.addAll(more("", texts.size() - shown));
         return lines;
@@ -179,7 +178,7 @@ record KernelReport(KernelResult result, String passed) {
     }
 
     private String html(String title) {
-        KernelResult.Explored search = result.search();
+        KernelResult.Searched search = result.search();
         return new PatchPage(
                         title,
                         problems(),
@@ -190,9 +189,7 @@ record KernelReport(KernelResult result, String passed) {
                         Objects.requireNonNullElse(result.coverage(), CoverageReport.EMPTY),
                         lines(true, List.of()),
                         complete(),
-                        search == null
-                                ? null
-                                : Matrix.of(search.exploration(), Redaction.transitions(search.exploration())))
+                        search == null ? null : search.matrix().get())
                 .html();
     }
 }

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
 import com.google.gson.JsonObject;
-import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.target.TestResult;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -16,21 +16,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param changes those of the tests that are behaviour changes and do not fail; null if nothing was compared
  * @param caveats what the verdict's line names although it does not fail the run, such as {@code 2 new warnings}
  * @param coverage null without a series
- * @param search the breadth-first one, if there was any
+ * @param search null if there was none
  */
 record KernelResult(
         List<TestResult> tests,
         @Nullable List<TestResult> changes,
         List<String> caveats,
         @Nullable CoverageReport coverage,
-        @Nullable Explored search,
+        @Nullable Searched search,
         List<Note> notes,
         Map<String, Long> counters) {
     /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
     record Note(Topic topic, String text, boolean brief) {}
 
-    /** A breadth-first search, and its part of the JSON report. */
-    record Explored(Exploration exploration, JsonObject json) {}
+    /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
+    record Searched(String extent, JsonObject json, Supplier<JsonObject> matrix) {}
 
     List<TestResult> with(Predicate<TestResult> wanted) {
         return tests.stream().filter(wanted).toList();

@@ -1,14 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.explore.Exploration;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.oracle.StateChecks;
-import dev.pagetwin.checker.kernel.search.Campaign;
-import dev.pagetwin.checker.kernel.search.Search;
+import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.translate.Replayer;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
@@ -16,19 +14,16 @@ import dev.pagetwin.checker.kernel.vm.Layout;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.run.KernelResult.Explored;
 import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
-import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.MmuRule;
-import dev.pagetwin.spec.syscall.Arg;
-import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -45,25 +40,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
-    static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
-
-    /** Fewer judged calls say nothing about a kernel. */
-    private static final int MIN_CALLS = 100;
 
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     private final List<String> caveats = new ArrayList<>();
 
-    private final Map<String, Long> counters = new LinkedHashMap<>();
-
-    /** Of the breadth-first and the random search together. */
     private final Statistics searches = new Statistics();
 
     /** The names and signatures of the behaviour changes, also of earlier searches. */
     private Set<String> changed = new HashSet<>();
 
     private @Nullable List<TestResult> changes;
-    private @Nullable Explored explored;
+    private KernelResult.@Nullable Searched searched;
     private @Nullable CoverageReport coverage;
     private int unreplayed;
 
@@ -110,21 +98,15 @@ final class KernelSummary {
         RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
         List<TestResult> all = (context.stop().requested() ? judged.interrupted() : judged).tests();
         return new KernelReport(
-                new KernelResult(all, changes, caveats, coverage, explored, notes, counters),
+                new KernelResult(all, changes, caveats, coverage, searched, notes, searches.group("")),
                 passed.isEmpty() ? "no new failure in " + extent(all) : passed);
     }
 
     private String extent(List<TestResult> all) {
-        Explored search = explored;
-        Long calls = counters.get("calls");
-        if (search != null) {
-            return Phrases.count(search.exploration().transitions().size(), "transition")
-                    + (calls == null ? "" : " and " + Phrases.count(calls, "random call"));
-        }
         long skipped =
                 all.stream().filter(test -> test.verdict() == Verdict.SKIP).count();
-        return calls != null
-                ? Phrases.count(calls, "call")
+        return searched != null
+                ? searched.extent()
                 : Phrases.count(all.size() - skipped, "counterexample")
                         + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
@@ -155,14 +137,11 @@ final class KernelSummary {
             new TreeSet<>(StateChecks.CHECKED.keySet())
                     .forEach(name -> counts(Topic.STATES, "%,d times %s", invariants.getOrDefault(name, 0L), name));
         }
-        for (String prefix : List.of(Statistics.MONITOR, Statistics.EXEMPTION, Statistics.INVARIANT)) {
-            searches.group(prefix).forEach((name, count) -> counters.put(prefix + name, count));
-        }
     }
 
-    void explored(Exploration search, JsonObject json) {
-        explored = new Explored(search, json);
-        searches.add(search.statistics());
+    void searched(KernelResult.Searched search, Statistics counts) {
+        searched = search;
+        searches.add(counts);
     }
 
     /** Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}. */
@@ -250,20 +229,19 @@ final class KernelSummary {
         return false;
     }
 
-    void replayed(List<TestResult> results) {
-        Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
-        results.forEach(test -> verdicts.merge(test.verdict(), 1, Integer::sum));
-        unreplayed = verdicts.getOrDefault(Verdict.SKIP, 0);
-        line(Topic.TESTED, Phrases.count(results.size() - unreplayed, "replayed counterexample"));
-        detail(
-                Topic.REPLAYED,
-                results.size() + " counterexamples"
-                        + verdicts.entrySet().stream()
-                                .map(entry -> ", " + entry.getValue() + " " + entry.getKey())
-                                .collect(Collectors.joining()));
-        results.stream()
-                .filter(test -> test.verdict() == Verdict.SKIP)
-                .forEach(skip -> detail(Topic.REPLAYED, "SKIP " + skip.name() + ": " + skip.message()));
+    /** The judge reports those that have failed. */
+    void replayed(List<JobResult.Replayed> results) {
+        for (JobResult.Replayed one : results.stream()
+                .sorted(Comparator.comparing(JobResult.Replayed::name))
+                .toList()) {
+            if (one.verdict() != Verdict.FAIL) {
+                add(TestResult.of(one.name(), one.verdict(), one.message()));
+            }
+            if (one.verdict() == Verdict.SKIP) {
+                unreplayed++;
+                detail(Topic.REPLAYED, "SKIP " + one.name() + ": " + one.message());
+            }
+        }
     }
 
     /** Names the failures that were excused, by their rules. */
@@ -285,55 +263,6 @@ final class KernelSummary {
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
-    void searched(Campaign campaign, Search.Result search) {
-        Statistics done = search.statistics();
-        searches.add(done);
-        long abandoned = done.group("abandoned ").values().stream()
-                .mapToLong(Long::longValue)
-                .sum();
-        line(
-                Topic.TESTED,
-                Phrases.count(done.get("calls"), "random call") + ", " + Phrases.count(done.get("races"), "race") + ", "
-                        + Phrases.count(done.get("injected failures"), "injected failure"));
-        counts(
-                Topic.SEARCHED,
-                "%,d calls of %d kinds, %,d programs (%,d abandoned), seed %d",
-                done.get("calls"),
-                done.group("call ").size(),
-                done.get("programs"),
-                abandoned,
-                campaign.seed());
-        counts(
-                Topic.SEARCHED,
-                "%,d pages swapped out, %,d in, %,d to zswap, %,d migrated",
-                done.get("vmstat pswpout"),
-                done.get("vmstat pswpin"),
-                done.get("vmstat zswpout"),
-                done.get("vmstat pgmigrate_success"));
-        counts(
-                Topic.SEARCHED,
-                "%,d races (%,d on two CPUs), %,d injected failures",
-                done.get("races"),
-                done.get("races on two CPUs"),
-                done.get("injected failures"));
-        counts(
-                Topic.SEARCHED,
-                "%,d checks of results, %,d for leaks, %,d of contpte blocks",
-                done.get("calls") - done.get("calls unchecked"),
-                done.get("leak checks"),
-                done.get(Statistics.INVARIANT + ContpteRule.WHOLE.title()));
-        skipped(skips(campaign.kernel(), done));
-        counters.putAll(done.group(""));
-        if (search.errors().isEmpty() && search.bugs().stream().allMatch(Bug::known)) {
-            String judged = done.get("calls") + " calls judged, " + abandoned + " of " + done.get("programs")
-                    + " programs abandoned";
-            add(
-                    done.get("calls") < MIN_CALLS || 2 * abandoned > done.get("programs")
-                            ? TestResult.of("search", Verdict.INCONCLUSIVE, "only " + judged)
-                            : TestResult.of("search", Verdict.PASS, judged));
-        }
-    }
-
     /** With {@code gaps}, the default summary too lists the built lines that never ran. */
     void covered(CoverageReport report, boolean gaps) {
         line(Topic.COVERAGE, report.summary());
@@ -344,30 +273,15 @@ final class KernelSummary {
         report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
     }
 
-    private static List<TestResult> skips(Capabilities kernel, Statistics done) {
-        Map<String, String> reasons = new LinkedHashMap<>();
+    /** Says what cannot be tested on this kernel. */
+    void lacks(Capabilities kernel) {
+        List<TestResult> skips = new ArrayList<>();
         if (!kernel.countsSlabs()) {
-            reasons.put("leaks of saved tags", NO_SLABS);
+            skips.add(TestResult.of("leaks of saved tags", Verdict.SKIP, Replayer.NO_SLABS));
         }
-        kernel.missing().forEach((feature, reason) -> reasons.put(feature.text(), reason.text()));
-        String unreached = "not reached within the budget";
-        for (String device : Arg.SWAP.words()) {
-            if (done.get("swap " + device) == 0 && kernel.lacks(Program.parse("setup swap=" + device)) == null) {
-                reasons.put("swap=" + device, unreached);
-            }
-        }
-        if (done.get("races on two CPUs") == 0) {
-            reasons.putIfAbsent(Feature.TWO_CPUS.text(), unreached);
-        }
-        if (done.get("sessions without zswap") == 0) {
-            reasons.put("a session without zswap", unreached);
-        }
-        if (done.get("sessions with zswap") == 0 || done.get("vmstat zswpout") == 0) {
-            reasons.putIfAbsent(Feature.ZSWAP.text(), unreached);
-        }
-        return reasons.entrySet().stream()
-                .map(entry -> TestResult.of(entry.getKey(), Verdict.SKIP, entry.getValue()))
-                .toList();
+        kernel.missing()
+                .forEach((feature, reason) -> skips.add(TestResult.of(feature.text(), Verdict.SKIP, reason.text())));
+        skipped(skips);
     }
 
     private void skipped(List<TestResult> skips) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
@@ -43,25 +44,28 @@ public record KernelTarget(
 
     @Override
     public RunResult check(RunContext context) {
-        return run(context, KernelRun::check, "").written(context, verbose);
+        return run(context, run -> new KernelSearch(run).check(null), "").written(context, verbose);
     }
 
     @Override
     public RunResult explore(ExploreRequest request, RunContext context) {
-        ExploreReport.Policy policy = new ExploreReport.Policy(false, (cex, change) -> "");
-        return run(context, run -> run.explore(request, policy), "").written(context, verbose);
+
+        return run(context, run -> new KernelSearch(run).explore(request, SearchReport.Policy.LENIENT), "")
+                .written(context, verbose);
     }
 
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
-        List<KernelInput> inputs = files.stream().map(KernelInput::read).toList();
-        return run(context, run -> run.replay(inputs, false), "").listed();
+        List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
+        return run(context, run -> new KernelReplay(run).replay(inputs, false), "")
+                .listed();
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        KernelInput.Calls calls = KernelInput.readCalls(file);
-        return run(context, run -> run.shrink(calls, file), KernelRun.SHRUNK).listed();
+        KernelInput.Calls calls = KernelInputs.readCalls(file);
+        return run(context, run -> new KernelReplay(run).shrink(calls, file), KernelReplay.SHRUNK)
+                .listed();
     }
 
     private KernelReport run(RunContext context, Consumer<KernelRun> command, String passed) {

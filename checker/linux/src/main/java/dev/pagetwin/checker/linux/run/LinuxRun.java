@@ -3,12 +3,14 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.explore.Change;
+import dev.pagetwin.checker.kernel.compare.Change;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -26,7 +28,6 @@ import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
@@ -34,7 +35,6 @@ import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -60,6 +60,9 @@ final class LinuxRun implements AutoCloseable {
 
     /** The user's, or else one that the base decides. */
     private final long seed;
+
+    /** That of the first search, so that the further ones share its index. */
+    private final Budget indexBudget;
 
     private final KernelSummary summary;
     private final CoverageGate gate;
@@ -125,7 +128,8 @@ final class LinuxRun implements AutoCloseable {
         // Only a long campaign is to differ from the last one.
         boolean repeats = given.budget().time() == null && target.search().resume() == null;
         context = repeats ? given.withSeed(seed) : given;
-        search = repeats ? target.search().withFixedSeed() : target.search();
+        search = target.search();
+        indexBudget = KernelSearch.budget(given, Budget.FOR_PATCH).forIndex();
         stacks = new Stacks(patched, target.setup().toolchain());
         summary.detail(
                 Topic.BUILD,
@@ -139,11 +143,12 @@ final class LinuxRun implements AutoCloseable {
     }
 
     /** A further search on the kernels of the first, with a summary of its own. */
-    private LinuxRun(LinuxRun first, KnobValues values, Budget budget) {
+    private LinuxRun(LinuxRun first, KnobValues values, @Nullable Long steps) {
         this.values = values;
         target = first.target;
         request = first.request;
         seed = first.seed;
+        indexBudget = first.indexBudget;
         gate = first.gate;
         series = first.series;
         kernels = first.kernels;
@@ -155,7 +160,7 @@ final class LinuxRun implements AutoCloseable {
         all = first.all;
         RunContext given = first.context;
         context = new RunContext(
-                budget,
+                new dev.pagetwin.checker.target.Budget(null, steps),
                 seed,
                 given.threads(),
                 given.out(),
@@ -164,7 +169,13 @@ final class LinuxRun implements AutoCloseable {
                 given.stop(),
                 values.in(given.baseline()),
                 given.errors());
-        search = new SearchSettings(first.search.cache(), first.search.mirror(), true, null, first.search.cluster());
+        search = new SearchSettings(
+                first.search.cache(),
+                first.search.mirror(),
+                true,
+                first.search.strategies(),
+                null,
+                first.search.cluster());
     }
 
     private VmConfig vm(Build build) {
@@ -173,8 +184,7 @@ final class LinuxRun implements AutoCloseable {
 
     KernelReport check() {
         if (series.patches().isEmpty()) {
-            budget();
-            return alone(run -> run.check(tree(null, ran -> false)));
+            return alone(run -> new KernelSearch(run).check(tree(null, ran -> false)));
         }
         PatchCoverage coverage = coverage();
         CoverageReport unrun = coverage.lines(new BitSet());
@@ -186,42 +196,45 @@ final class LinuxRun implements AutoCloseable {
             summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
-        budget();
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
         Base base = bootBase();
         return compare(Mode.CHECK, base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
-                summary.line(Topic.SKIPPED, "the replays and the search, because of --fail-fast");
+                summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            run.check(tree(base, incomplete(coverage)));
+            new KernelSearch(run).check(tree(base, incomplete(coverage)));
         });
     }
 
-    private KernelRun.Tree tree(@Nullable Base base, Predicate<BitSet> incomplete) {
-        return new KernelRun.Tree((base == null ? patched : base.build()).directory(), seed, policy(base), incomplete);
+    private KernelSearch.Tree tree(@Nullable Base base, Predicate<BitSet> incomplete) {
+        return tree(base == null ? patched : base.build(), policy(base), incomplete);
+    }
+
+    private KernelSearch.Tree tree(Build base, SearchReport.Policy policy, Predicate<BitSet> incomplete) {
+        return new KernelSearch.Tree(base.directory(), indexBudget, LinuxKernels.seed(base), policy, incomplete);
     }
 
     KernelReport explore(ExploreRequest how) {
         if (series.patches().isEmpty()) {
-            return alone(run -> run.explore(how, policy(null)));
+            return alone(run -> new KernelSearch(run).explore(how, policy(null)));
         }
         Base base = bootBase();
-        return compare(Mode.EXPLORE, base, coverage(), run -> run.explore(how, policy(base)));
+        return compare(Mode.EXPLORE, base, coverage(), run -> new KernelSearch(run).explore(how, policy(base)));
     }
 
-    private ExploreReport.Policy policy(@Nullable Base base) {
+    private SearchReport.Policy policy(@Nullable Base base) {
         if (base == null && request.noFunctionalChange()) {
             summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "no working base to compare the behaviour with"));
         }
-        return new ExploreReport.Policy(request.noFunctionalChange() && values.equals(KnobValues.NONE), this::culprit);
+        return new SearchReport.Policy(request.noFunctionalChange() && values.equals(KnobValues.NONE), this::culprit);
     }
 
-    private String culprit(Finding cex, Change change) {
+    private String culprit(Change change) {
         return PatchVerdict.firstFailing(series.patches(), patch -> {
                     try {
-                        String value = Change.valueOn(vm(kernels.build(patch.after())), cex);
+                        String value = Change.valueOn(vm(kernels.build(patch.after())), change.counterexample());
                         return change.difference().was().equals(value) ? Verdict.PASS : Verdict.FAIL;
                     } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
                         return Verdict.SKIP;
@@ -232,8 +245,12 @@ final class LinuxRun implements AutoCloseable {
 
     KernelReport replay(List<KernelInput> inputs) {
         return series.patches().isEmpty()
-                ? alone(run -> run.replay(inputs, false))
-                : compare(Mode.REPLAY, bootBase(), coverage(), run -> run.replay(inputs, request.noFunctionalChange()));
+                ? alone(run -> new KernelReplay(run).replay(inputs, false))
+                : compare(
+                        Mode.REPLAY,
+                        bootBase(),
+                        coverage(),
+                        run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange()));
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
@@ -245,17 +262,8 @@ final class LinuxRun implements AutoCloseable {
                 base == null ? null : base.runner(),
                 context,
                 summary,
-                run -> run.shrink(input, file));
-        return summary.report(summary.tests(), context, KernelRun.SHRUNK);
-    }
-
-    private void budget() {
-        Duration time = context.budget().time();
-        Long steps = context.budget().steps();
-        summary.detail(
-                Topic.BUDGET,
-                "the work of " + Phrases.count(steps == null ? KernelRun.PATCH_CALLS : steps, "call")
-                        + (time == null ? "" : "; " + time.toSeconds() + " s for random programs"));
+                run -> new KernelReplay(run).shrink(input, file));
+        return summary.report(summary.tests(), context, KernelReplay.SHRUNK);
     }
 
     private PatchCoverage coverage() {
@@ -444,11 +452,11 @@ final class LinuxRun implements AutoCloseable {
         }
     }
 
-    /** The budget of a further search: the whole once more, or a quarter. */
-    private Budget share(boolean whole) {
+    /** The steps of a further search: the whole once more, or a quarter. Null for the default. */
+    private @Nullable Long share(boolean whole) {
         Long steps = context.budget().steps();
-        long calls = steps == null ? KernelRun.PATCH_CALLS : steps;
-        return new Budget(null, whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_CALLS), calls / 4)));
+        long calls = steps == null ? Budget.FOR_PATCH.steps() : steps;
+        return whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_CALLS), calls / 4));
     }
 
     /** Returns the results that can change the verdict. Each names the values of the knobs. */
@@ -456,7 +464,8 @@ final class LinuxRun implements AutoCloseable {
         Runner runner = runner(vm(patched).withMarks(marks));
         String with = "with" + values.options("", "");
         try {
-            return test(runner, base, coverage, run -> run.check(tree(base, incomplete(coverage)))).stream()
+            return test(runner, base, coverage, run -> new KernelSearch(run).check(tree(base, incomplete(coverage))))
+                    .stream()
                     .filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE)
                     .map(test -> test.withDetail(with + "\n" + test.detail()))
                     .toList();
@@ -494,9 +503,14 @@ final class LinuxRun implements AutoCloseable {
     /** Returns the instructions that ran. The base is compared with itself, so that none of its bugs is new. */
     private BitSet searchBase(Base base, BitSet marks, Predicate<BitSet> incomplete) {
         VmConfig vm = base.vm().withMarks(marks);
-        ExploreReport.Policy lenient = new ExploreReport.Policy(false, (any, change) -> "");
-        KernelRun.Tree tree = new KernelRun.Tree(base.build().directory(), seed, lenient, incomplete);
-        return KernelRun.run(kernel(vm, base), runner(vm), base.runner(), context, summary, run -> run.check(tree))
+        KernelSearch.Tree tree = tree(base.build(), SearchReport.Policy.LENIENT, incomplete);
+        return KernelRun.run(
+                        kernel(vm, base),
+                        runner(vm),
+                        base.runner(),
+                        context,
+                        summary,
+                        run -> new KernelSearch(run).check(tree))
                 .coverage();
     }
 

@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Setup;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
 import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
@@ -58,13 +59,13 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     @Override
     public RunResult replay(List<Path> files, RunContext context) {
         List<KernelInput> inputs =
-                files.stream().map(this::notThePatch).map(KernelInput::read).toList();
+                files.stream().map(this::notThePatch).map(KernelInputs::read).toList();
         return run(context, run -> run.replay(inputs).listed());
     }
 
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        KernelInput.Calls calls = KernelInput.readCalls(notThePatch(file));
+        KernelInput.Calls calls = KernelInputs.readCalls(notThePatch(file));
         return run(context, run -> run.shrink(calls, file).listed());
     }
 

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.explore.Exploration;
-import dev.pagetwin.checker.kernel.explore.Transition;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -42,9 +41,9 @@ final class Redaction {
     }
 
     /** If the series fixes such a bug, any program that the base has not run may show it. */
-    static List<Transition> transitions(Exploration search) {
-        boolean fixes = search.ofBase().stream().anyMatch(finding -> withholds(finding, false));
-        return search.transitions().stream()
+    static List<Transition> transitions(List<Transition> all, List<Finding> ofBase) {
+        boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding, false));
+        return all.stream()
                 .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
                 .filter(one -> !fixes || one.result() != Transition.Result.PASSED)
                 .toList();

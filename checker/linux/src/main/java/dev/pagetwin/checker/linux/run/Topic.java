@@ -31,9 +31,7 @@ enum Topic {
     LEFT_OUT,
     BUILD,
     BUDGET,
-    CORPUS,
-    EXPLORED,
-    RACED,
+
     SEARCHED,
     MONITORS,
     EXEMPTED,

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.kernel.campaign;
+
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.search.cluster.Cluster;
+import dev.pagetwin.checker.stop.Stop;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Some jobs on a worker of a cluster. It returns an encoded {@link Reply} for each.
+ *
+ * @param encoded {@link Codec.Jobs}
+ * @param driver answers {@code true} after a stop
+ */
+record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) implements Cluster.Job<String[]> {
+    private static final long serialVersionUID = 1L;
+    private static final int ATTEMPTS = 3;
+
+    /** {@code crash} is a crash of the kernel with no program running. */
+    record Reply(
+            @Nullable JobResult result,
+            String error,
+            @Nullable Failure crash) {
+        /** Throws what a local job does. */
+        JobResult orThrow() {
+            if (result == null) {
+                throw crash == null ? new GuestException(error) : new Runner.Crash(crash);
+            }
+            return result;
+        }
+    }
+
+    @Override
+    public String[] run() {
+        Stop stop = () -> Boolean.parseBoolean(driver.call(""));
+        List<Reply> replies = new ArrayList<>();
+        Reply last = null;
+        for (Job job : Codec.decode(encoded, Codec.Jobs.class).jobs()) {
+            // The search ends at the first error.
+            last = last != null && last.result == null ? last : run(job, stop);
+            replies.add(last);
+        }
+        return replies.stream().map(Codec::encode).toArray(String[]::new);
+    }
+
+    /** Starts again if QEMU fails: on a shared machine it may have been killed. */
+    private Reply run(Job job, Stop stop) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return new Reply(stop.requested() ? JobResult.empty() : shipment.run(job, stop), "", null);
+            } catch (Runner.Crash crash) {
+                return new Reply(null, "", crash.failure());
+            } catch (IOException | SetupException e) {
+                return new Reply(null, "setup failed on a worker: " + e.getMessage(), null);
+            } catch (GuestException e) {
+                if (attempt == ATTEMPTS) {
+                    return new Reply(null, String.valueOf(e.getMessage()), null);
+                }
+            }
+        }
+    }
+}

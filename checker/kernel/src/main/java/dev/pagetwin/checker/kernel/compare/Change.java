@@ -1,0 +1,187 @@
+package dev.pagetwin.checker.kernel.compare;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
+import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.observe.Observable.Category;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit;
+import dev.pagetwin.checker.kernel.state.Race;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Slice;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A behaviour change: the transitions in which one observable differs from the base.
+ *
+ * @param state that after the shortest of them whose difference does not depend on timing; of a race, that before it
+ * @param program the calls of that example, without those that observe it
+ * @param others the names of the further observables that differ in the example
+ */
+public record Change(
+        Difference difference,
+        State state,
+        Program program,
+        Finding counterexample,
+        List<Transition> transitions,
+        SortedSet<String> others) {
+
+    /** Whether only a race shows it. Its example then ends with the second call of that race. */
+    public boolean inRace() {
+        return program.uses(Arg.RACE);
+    }
+
+    static Change of(JobResult.ChangedRace changed) {
+        Race race = changed.race();
+        List<Difference> all = changed.differences();
+        Difference shown = Collections.min(
+                all, Comparator.comparing(one -> one.observable().category()));
+        return new Change(
+                shown,
+                changed.from(),
+                Slice.through(race.observed(), race.first()),
+                counterexample(race.observed(), race.first(), shown),
+                List.of(),
+                others(all, shown));
+    }
+
+    private static Finding counterexample(Program whole, int call, Difference shown) {
+        String message = "is " + shown.now() + ", was " + shown.was();
+        return new Finding(
+                whole, new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, "", null, 0));
+    }
+
+    private static SortedSet<String> others(List<Difference> all, Difference shown) {
+        SortedSet<String> others = new TreeSet<>();
+        all.forEach(one -> others.add(one.observable().name()));
+        others.remove(shown.observable().name());
+        return others;
+    }
+
+    /** The observable of a {@link #counterexample} on any kernel. Null if the program fails there. */
+    public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
+        Program whole = counterexample.program();
+        Program path = Slice.through(whole, counterexample.failure().call() - 1);
+        if (path.equals(whole)) {
+            return null;
+        }
+        try (Runner runner = new Runner(kernel)) {
+            Subject.Observed seen = new Subject(runner, any -> {}).observe(null, path, whole);
+            return seen.outcome().failure() == null
+                    ? seen.behaviour().value(counterexample.failure().subject())
+                    : null;
+        }
+    }
+
+    SortedSet<String> names() {
+        SortedSet<String> names = new TreeSet<>(others);
+        names.add(difference.observable().name());
+        return names;
+    }
+
+    /** Identifies the change across runs. */
+    public String signature() {
+        return "behaviour change" + (inRace() ? " in a race: " : ": ") + String.join(", ", names());
+    }
+
+    /**
+     * Covers the transitions that differ with few changes. One cause moves many observables, so each transition is in
+     * one change only: that of its result or data if these differ, else that of its most widespread observable.
+     *
+     * @param transitions shortest first
+     * @param lasting gives the differences of a transition that do not depend on timing. It is slow.
+     */
+    static List<Change> group(
+            Capabilities kernel, List<Transition> transitions, Function<Transition, List<Difference>> lasting) {
+        List<Transition> left = new ArrayList<>(transitions);
+        Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
+        Function<Transition, List<Difference>> differences = one -> confirmed.getOrDefault(one, one.differences());
+        List<Change> changes = new ArrayList<>();
+        while (true) {
+            left.removeIf(one -> differences.apply(one).isEmpty());
+            if (left.isEmpty()) {
+                break;
+            }
+            String name = next(left, differences);
+            List<Transition> members = new ArrayList<>();
+            for (Transition one : left) {
+                // Once one has shown that the observable can differ for good, the others are believed.
+                if (members.isEmpty() && has(differences.apply(one), name)) {
+                    confirmed.computeIfAbsent(one, lasting);
+                }
+                if (has(differences.apply(one), name)) {
+                    members.add(one);
+                }
+            }
+            if (!members.isEmpty()) {
+                changes.add(of(kernel, name, members, differences));
+                left.removeIf(one -> has(differences.apply(one), name));
+            }
+        }
+        changes.sort(
+                Comparator.comparing(change -> change.difference.observable().category()));
+        return changes;
+    }
+
+    private static Change of(
+            Capabilities kernel,
+            String name,
+            List<Transition> members,
+            Function<Transition, List<Difference>> differences) {
+        Transition example = members.get(0);
+        Difference shown = differences.apply(example).stream()
+                .filter(one -> one.observable().name().equals(name))
+                .findFirst()
+                .orElseThrow();
+        return new Change(
+                shown,
+                example.after(),
+                example.program(),
+                counterexample(
+                        Visit.compared(example.space(kernel)),
+                        example.program().calls().size(),
+                        shown),
+                members,
+                others(differences.apply(example), shown));
+    }
+
+    private static String next(List<Transition> left, Function<Transition, List<Difference>> differences) {
+        Map<Observable, Integer> counts = new LinkedHashMap<>();
+        for (Transition transition : left) {
+            differences.apply(transition).stream()
+                    .map(one -> new Observable(
+                            one.observable().category(), one.observable().name(), ""))
+                    .distinct()
+                    .forEach(anywhere -> counts.merge(anywhere, 1, Integer::sum));
+        }
+        return counts.keySet().stream()
+                .min(Comparator.comparing(
+                                (Observable one) -> Math.min(one.category().ordinal(), Category.PROCESS.ordinal()))
+                        .thenComparing(one -> -counts.getOrDefault(one, 0))
+                        .thenComparing(Observable::category))
+                .orElseThrow()
+                .name();
+    }
+
+    private static boolean has(List<Difference> differences, String name) {
+        return differences.stream().anyMatch(one -> one.observable().name().equals(name));
+    }
+}

@@ -1,0 +1,140 @@
+package dev.pagetwin.checker.kernel.compare;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
+import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
+import dev.pagetwin.checker.kernel.triage.Slice;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The differences from the base that do not depend on when a program runs, or on which frames it gets.
+ *
+ * @param timed in how many transitions something differed only for those reasons
+ */
+public record Comparison(List<Change> changes, List<CostChange> costs, int timed) {
+    private static final List<Disturbance> DISTURBANCES =
+            List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
+
+    private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");
+
+    /** Confirms and groups what a search has seen. After a stop it confirms nothing more. */
+    public static Comparison of(Corpus corpus, Stop stop) {
+        Vm.Image unpatched = corpus.kernels().base();
+        if (unpatched == null) {
+            return new Comparison(List.of(), List.of(), 0);
+        }
+        Capabilities kernel = corpus.kernels().features();
+        List<Transition> transitions = corpus.transitions();
+        try (Runner tested = new Runner(corpus.kernels().tested());
+                Runner base = new Runner(unpatched)) {
+            Pair pair = new Pair(kernel, tested, base);
+            int[] timed = {0};
+            List<Change> changes = Change.group(kernel, transitions, one -> {
+                List<Difference> lasting = stop.requested() ? List.of() : pair.lasting(one);
+                timed[0] += lasting.size() < one.differences().size() && !stop.requested() ? 1 : 0;
+                return lasting;
+            });
+            // An observable that differs without a race differs in races too, which says nothing new.
+            Set<String> known = new HashSet<>();
+            changes.forEach(change -> known.addAll(change.names()));
+            corpus.total().changedRaces().stream()
+                    .filter(race -> !corpus.isPrivate(race.from()))
+                    .map(Change::of)
+                    .filter(change -> known.addAll(change.names()))
+                    .forEach(changes::add);
+            return new Comparison(
+                    changes,
+                    CostChange.of(transitions, (one, metric) -> !stop.requested() && pair.lasts(one, metric)),
+                    timed[0]);
+        }
+    }
+
+    private record Pair(Capabilities kernel, Runner tested, Runner base) {
+        List<Difference> lasting(Transition transition) {
+            List<Difference> lasting = new ArrayList<>(transition.differences());
+            for (int i = 0; i < DISTURBANCES.size() && !lasting.isEmpty(); i++) {
+                Program whole = Visit.compared(transition.space(kernel));
+                Subject.Observed now = repeat(tested, transition, whole, DISTURBANCES.get(i));
+                Subject.Observed was = repeat(base, transition, whole, DISTURBANCES.get(i));
+                lasting.removeIf(one -> now.outcome().failure() != null
+                        || was.outcome().failure() != null
+                        || !Comparison.lasts(
+                                one,
+                                now.behaviour().value(one.observable()),
+                                was.behaviour().value(one.observable())));
+            }
+            return lasting;
+        }
+
+        /**
+         * Of instructions, at least half of the difference must stay. A refill of the per-CPU page lists costs more
+         * than many calls, and the boot decides which call has to make it.
+         */
+        boolean lasts(Transition transition, Transition.Metric metric) {
+            if (metric != Transition.Metric.INSTRUCTIONS) {
+                return metric == Transition.Metric.INVALIDATIONS
+                        || !lasting(transition).isEmpty();
+            }
+            Transition.Costs first = transition.cost();
+            long difference = first == null ? 0 : first.difference(metric);
+            int index = transition.program().calls().size() + 1;
+            return DISTURBANCES.stream().allMatch(disturbance -> {
+                Trace.Cost now = repeat(tested, transition, transition.program(), disturbance)
+                        .outcome()
+                        .trace()
+                        .cost(index);
+                Trace.Cost was = repeat(base, transition, transition.program(), disturbance)
+                        .outcome()
+                        .trace()
+                        .cost(index);
+                return now != null
+                        && was != null
+                        && (now.interrupts() != was.interrupts()
+                                || 2 * (now.instructions() - was.instructions()) * Long.signum(difference)
+                                        >= Math.abs(difference));
+            });
+        }
+
+        private static Subject.Observed repeat(
+                Runner runner, Transition transition, Program whole, Disturbance disturbance) {
+            Program delayed = disturbance.delay(whole);
+            Program path = Slice.through(delayed, transition.program().calls().size());
+            return new Subject(runner, any -> {}).observe(disturbance.earlier(whole.setup()), path, delayed);
+        }
+    }
+
+    /**
+     * A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else
+     * must not take the other kernel's value.
+     */
+    static boolean lasts(Difference first, String ours, String theirs) {
+        if (first.observable().category() != Observable.Category.COUNTER) {
+            return !ours.equals(theirs) && !ours.equals(first.was()) && !theirs.equals(first.now());
+        }
+        return !ours.equals(theirs) && direction(ours, theirs) == direction(first.now(), first.was());
+    }
+
+    /** 0 unless both start with a number. */
+    private static int direction(String now, String was) {
+        Matcher one = NUMBER.matcher(now);
+        Matcher other = NUMBER.matcher(was);
+        return one.lookingAt() && other.lookingAt()
+                ? Long.compare(Long.parseLong(one.group()), Long.parseLong(other.group()))
+                : 0;
+    }
+}

@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.kernel.compare;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Profile;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.Race;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.Footprint;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compares what a race leaves behind with the base. The two kernels have different timing, so a value is a behaviour
+ * change only if the base does not show it, wherever either call is preempted.
+ */
+public record RaceComparison(State from, Race race) implements Job {
+    /** In steps. A comparison that needs more is left undecided. */
+    private static final int LIMIT = 40 * Budget.JOB;
+
+    /** The first call has ended by then. */
+    private static final int NO_PREEMPTION = Arg.DELAY.max();
+
+    /** It needs one preemption on one CPU. What a call that works against the clock leaves depends on the kernel's speed. */
+    public static boolean applies(State from, Race race) {
+        return race.calls().size() == 2
+                && !race.path().uses(Arg.CPUS)
+                && !race.path().uses(Arg.LIMIT)
+                && Transition.comparable(from.moves())
+                && race.calls().stream()
+                        .noneMatch(call -> call.has(Arg.RESUME)
+                                || call.type().takes(Arg.WAIT)
+                                || CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
+    }
+
+    /** The page states and the holes of the file. Empty if the program has not got that far. */
+    public static Map<Observable, String> outcome(Race race, Outcome outcome) {
+        return outcome.paused()
+                ? Behaviour.of(race.observed(), outcome.trace(), race.first(), Map.of())
+                        .afterRace()
+                : Map.of();
+    }
+
+    @Override
+    public void run(Worker worker) {
+        Subject base = worker.base();
+        if (base == null) {
+            return;
+        }
+        Map<Observable, String> theirs = run(base, race);
+        Map<Observable, String> unseen = new LinkedHashMap<>(run(worker.tested(), race));
+        unseen.entrySet().removeAll(theirs.entrySet());
+        // A patch that makes the second call sleep lets the first go on. On the base that takes the other order.
+        List<Race> roles = Stream.concat(Stream.of(race), Stream.ofNullable(race.swapped()))
+                .toList();
+        boolean decided = !theirs.isEmpty();
+        for (Race role : roles) {
+            // What the calls leave one after the other needs no race.
+            decided = decided
+                    && drop(unseen, worker, worker.tested(), role, IntStream.of(NO_PREEMPTION))
+                    && drop(unseen, worker, base, role, IntStream.of(NO_PREEMPTION, 0));
+        }
+        for (boolean thorough : List.of(false, true)) {
+            for (Race role : roles) {
+                decided = decided && (unseen.isEmpty() || sweep(unseen, worker, base, role, thorough));
+            }
+        }
+        worker.count(decided ? Statistics.RACES_COMPARED : Statistics.RACES_UNDECIDED, 1);
+        if (decided && !unseen.isEmpty()) {
+            List<Behaviour.Difference> differences = new ArrayList<>();
+            unseen.forEach((one, value) ->
+                    differences.add(new Behaviour.Difference(one, value, theirs.getOrDefault(one, "0"))));
+            worker.result().changedRaces().add(new JobResult.ChangedRace(from, race, differences));
+        }
+    }
+
+    /** Preempts the base after each unlock, or if {@code thorough} at each shared access, which takes another VM. */
+    private static boolean sweep(
+            Map<Observable, String> unseen, Worker worker, Subject base, Race role, boolean thorough) {
+        Vm.Image image = base.runner().image();
+        Vm.Image recording = thorough ? image.recording() : null;
+        Call first = role.calls().get(0);
+        Profile profile;
+        try (@Nullable Runner recorder = recording == null ? null : new Runner(recording)) {
+            profile = (recorder == null ? base : new Subject(recorder, any -> {})).profile(role.path(), first);
+        }
+        // A load or store that does not enter the kernel has no footprint.
+        if (profile == null
+                || thorough
+                        && !profile.footprint().complete()
+                        && !(first.type().access() && profile.points().isEmpty())) {
+            return false;
+        }
+        Set<Integer> sections = new HashSet<>();
+        IntStream times = thorough
+                ? profile.footprint().touches().stream()
+                        .filter(touch -> sections.add(touch.section()))
+                        .mapToInt(Footprint.Touch::time)
+                : profile.points().stream().mapToInt(Trace.Point::delay);
+        int latency = base.latency(
+                Call.of(CallType.SETUP).with(Arg.SWAP, role.path().setup().get(Arg.SWAP)));
+        return drop(unseen, worker, base, role, times.map(time -> time - latency));
+    }
+
+    /** Drops the values that a kernel shows with these delays, the nearest first. Returns whether that was decided. */
+    private static boolean drop(
+            Map<Observable, String> unseen, Worker worker, Subject subject, Race role, IntStream delays) {
+        int own = role.calls().get(0).get(Arg.DELAY);
+        for (int delay : delays.boxed()
+                .sorted(Comparator.comparingInt(one -> Math.abs(one - own)))
+                .toList()) {
+            Map<Observable, String> shown =
+                    unseen.isEmpty() || worker.spent(LIMIT) ? Map.of() : run(subject, role.at(delay, 0));
+            if (shown.isEmpty()) {
+                return unseen.isEmpty();
+            }
+            unseen.entrySet().removeAll(shown.entrySet());
+        }
+        return true;
+    }
+
+    private static Map<Observable, String> run(Subject subject, Race race) {
+        return outcome(race, subject.run(race.path(), race.observed()));
+    }
+}

@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+
+/**
+ * How much a search does, and all constants of its scheduling. A step is the work of an average call.
+ *
+ * @param steps bounds all strategies, and the work on their failures. The last job may exceed it.
+ * @param extended the same while changed lines have not run, or the patch changes behaviour
+ */
+public record Budget(long steps, long extended) {
+    public static final Budget UNLIMITED = of(Long.MAX_VALUE);
+
+    public static final Budget FOR_PATCH = new Budget(30_000, 75_000);
+    public static final Budget FOR_KERNEL = of(100_000);
+
+    /** A job starts no further test after so many steps. */
+    public static final int JOB = 80;
+
+    /** In steps: what taking the VMs and giving them back costs. */
+    static final int JOB_OVERHEAD = 3;
+
+    /** The guest instructions in a step, and those that take as long as the host needs for a request. */
+    static final int STEP_INSTRUCTIONS = 160_000, REQUEST_INSTRUCTIONS = 130_000;
+
+    public static Budget of(long steps) {
+        return new Budget(steps, steps);
+    }
+
+    /** For the {@link Index}, which is built once for each base. */
+    public Budget forIndex() {
+        return of(3 * Math.min(steps, FOR_PATCH.steps));
+    }
+
+    /** In percent. What one strategy leaves goes to the others. */
+    static int share(Strategy.Name strategy) {
+        return switch (strategy) {
+            case BREADTH_FIRST -> 48;
+            case RACES -> 20;
+            case REPLAY -> 12;
+            case FAULT_INJECTION, RANDOM -> 10;
+        };
+    }
+
+    /**
+     * How many jobs are planned ahead after so many steps. It must not depend on the engine. Early results change the
+     * plans most, and a long search has to keep a cluster busy.
+     */
+    static int window(long spent) {
+        return (int) Math.min(1024, 4 + Math.sqrt(spent) / 6);
+    }
+
+    /** The CPUs for a strategy's n-th job. Two need another boot, which a shallow failure does not wait for. */
+    public static int cpus(int job, Capabilities kernel) {
+        return job > 12 && job % 4 == 0 && kernel.has(Feature.TWO_CPUS) ? 2 : 1;
+    }
+}

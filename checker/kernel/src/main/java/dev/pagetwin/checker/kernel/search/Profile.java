@@ -1,0 +1,32 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.vm.Footprint;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import java.util.List;
+
+/**
+ * The timing of a call that runs alone, in instructions from its start.
+ *
+ * @param points the moments at which it drops a lock or runs changed code
+ * @param footprint empty unless the VM records them
+ */
+public record Profile(List<Trace.Point> points, int length, Footprint footprint) {
+    /** The window of a race mostly opens within so many instructions of the code that forgot it. */
+    private static final int NEAR = 4000;
+
+    public boolean runsPatch() {
+        return points.stream().anyMatch(Trace.Point::marked);
+    }
+
+    /** A moment for an interrupt. Each is possible, but those near changed code and after an unlock are more likely. */
+    public int draw(Dice dice) {
+        List<Trace.Point> changed = points.stream().filter(Trace.Point::marked).toList();
+        if (!changed.isEmpty() && !dice.oneIn(4)) {
+            return Math.max(0, dice.of(changed).delay() + dice.of(-1, -1, 1) * dice.logarithmic(NEAR));
+        }
+        return points.isEmpty() || dice.oneIn(3)
+                ? dice.below(length + 1)
+                : dice.of(points).delay();
+    }
+}

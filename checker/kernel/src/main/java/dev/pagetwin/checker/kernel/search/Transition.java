@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Optional;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One call in one state, and how it went.
+ *
+ * @param program the calls that reach the state, and then this one
+ * @param steps what it costs to run that program
+ * @param pages as observed after the call; empty if they were not
+ * @param differences from the base, including those that depend on timing
+ * @param cost null unless it was compared
+ */
+public record Transition(
+        State from,
+        Move move,
+        Program program,
+        Reach reach,
+        int steps,
+        Result result,
+        List<PageState> pages,
+        List<Behaviour.Difference> differences,
+        @Nullable Costs cost) {
+
+    /** What the search did with a transition. Of two results, the later in this order counts. */
+    public enum Result {
+        /** The call did not run the patch, so its effect was not looked at. */
+        MISSED_PATCH,
+        PASSED,
+        /** The program ended early for a reason that the specification allows. */
+        ABANDONED,
+        /** It has passed on both kernels, and all observables were compared. */
+        COMPARED,
+        FAILED,
+        /** It may be a security bug, so no report may name the call. */
+        FAILED_PRIVATELY
+    }
+
+    /** What a call costs. The last two are 1 if a page lacks what it has on the other kernel. */
+    public enum Metric {
+        INSTRUCTIONS("instruction"),
+        INVALIDATIONS("TLB invalidation"),
+        FAULTS("page fault"),
+        SWAP_IO("swap I/O"),
+        LOST_LARGE_FOLIOS("lost large folio"),
+        LOST_CONTPTE("lost contpte mapping");
+
+        private final String unit;
+
+        Metric(String unit) {
+            this.unit = unit;
+        }
+
+        public String unit() {
+            return unit;
+        }
+    }
+
+    /**
+     * The counts of a call by {@link Metric}, on the kernel under test and on its base.
+     *
+     * @param interrupted whether an interrupt hit it on one kernel and not on the other. Its handler is in the counts.
+     */
+    public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
+        public long difference(Metric metric) {
+            return now.get(metric.ordinal()) - was.get(metric.ordinal());
+        }
+    }
+
+    public Call call() {
+        return program.calls().get(program.calls().size() - 1);
+    }
+
+    public boolean idle() {
+        return move.equals(Move.IDLE);
+    }
+
+    public State after() {
+        return idle() ? from : from.then(move);
+    }
+
+    /** It is computed again, since the VMAs after each transition would take much memory. */
+    public AddressSpace space(Capabilities kernel) {
+        return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
+    }
+
+    Transition with(Result other) {
+        return new Transition(from, move, program, reach, steps, other, List.of(), List.of(), null);
+    }
+
+    public boolean failed() {
+        return result == Result.FAILED || result == Result.FAILED_PRIVATELY;
+    }
+
+    public boolean ranPatch() {
+        return reach.path() != 0;
+    }
+
+    /** Whether the two kernels are in comparable states after some calls. */
+    public static boolean comparable(List<Move> moves) {
+        return moves.stream().noneMatch(move -> move.injected() || move.has(CallRow.Flag.NOT_COMPARED));
+    }
+}

@@ -1,0 +1,253 @@
+package dev.pagetwin.checker.kernel.search;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Regression;
+import dev.pagetwin.checker.kernel.search.Transition.Result;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Makes calls in one state, each from the same snapshot. */
+public final class Visit {
+    /** What follows a call. The rules and invariants judge the call itself in any case. */
+    public enum Checks {
+        /** The pages are swapped out and read back, if the call ran the patch. */
+        DIRECTED,
+        /** The same after any call: an earlier one may have done the harm. */
+        READ_BACK,
+        /** As {@link #COMPARE}, if the call ran the patch. */
+        COMPARE_DIRECTED,
+        /** The base, if there is one, does the same. VMAs and counters are read too, and all is compared. */
+        COMPARE
+    }
+
+    /** Moves to make in a state. */
+    public record Plan(State state, List<Move> moves, Checks checks) {}
+
+    /** The job of some visits. Each makes its first move, and the others until it has had its part of so many steps. */
+    public record Tour(List<Plan> plans, long steps) implements Job {
+        @Override
+        public void run(Worker worker) {
+            for (int i = 0; i < plans.size() && !worker.requested(); i++) {
+                Plan plan = plans.get(i);
+                Visit visit = enter(worker, plan.state);
+                for (Move move : plan.moves) {
+                    if (visit == null
+                            || visit.make(move, plan.checks) != null && worker.spent(steps / plans.size() * (i + 1))) {
+                        break;
+                    }
+                }
+            }
+        }
+    }
+
+    private final Worker worker;
+    private final State state;
+    private final AddressSpace space;
+    private final Program path;
+    private final Set<Call> made = new HashSet<>();
+
+    private Visit(Worker worker, State state, AddressSpace space) {
+        this.worker = worker;
+        this.state = state;
+        this.space = space;
+        this.path = space.program();
+    }
+
+    /** Null if the state cannot be reached. A failure on the way is reported. */
+    public static @Nullable Visit enter(Worker worker, State state) {
+        AddressSpace space = AddressSpace.of(worker.kernels().features(), state);
+        if (space == null) {
+            return null;
+        }
+        Visit visit = new Visit(worker, state, space);
+        Outcome ours = worker.tested().enter(visit.path);
+        if (ours.paused()) {
+            return visit;
+        }
+        Subject base = worker.base();
+        Result result = visit.judge(ours, base == null ? null : base.enter(visit.path));
+        Program program = space.program(List.of(Move.IDLE.call()));
+        visit.add(
+                new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of(), null),
+                Code.NONE,
+                "");
+        return null;
+    }
+
+    public AddressSpace space() {
+        return space;
+    }
+
+    /** Adds a transition to the job's result, and returns its last outcome. Null if the call is impossible or a repeat, or has nothing left to inject. */
+    public @Nullable Outcome make(Move move, Checks checks) {
+        Call call = space.place(move);
+        AddressSpace after = made.add(call) ? space.then(List.of(call)) : null;
+        if (after == null) {
+            return null;
+        }
+        boolean idle = move.equals(Move.IDLE);
+        int index = path.calls().size() + 1;
+        Program observed = after.program(after.observation(false));
+        Outcome ours = worker.tested().run(path, idle ? observed.then(after.readBack()) : after.program());
+        Trace trace = ours.trace();
+        Trace.Completion done = trace.completion(index);
+        if (call.has(Arg.FAIL_NTH) && ours.failure() == null && done != null && !done.injected()) {
+            return null;
+        }
+        Code code = idle ? trace.code() : trace.code(index, index);
+        Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
+        int steps = (int) (trace.instructions() / Budget.STEP_INSTRUCTIONS);
+        boolean missed = reach.path() == 0 && !idle && (checks == Checks.DIRECTED || checks == Checks.COMPARE_DIRECTED);
+        boolean comparing = checks.compareTo(Checks.COMPARE_DIRECTED) >= 0 && !missed;
+        Subject base = Transition.comparable(state.moves()) && !move.injected() ? worker.base() : null;
+        Transition bare = new Transition(
+                state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of(), null);
+        if (base != null && comparing && ours.failure() == null) {
+            return compare(bare, code, after, base);
+        }
+        boolean paired = base != null
+                && reach.path() != 0
+                && !idle
+                && !worker.kernels().patch().old().isEmpty();
+        if (!missed && !idle && ours.paused()) {
+            ours = worker.tested()
+                    .resume(path, (paired || comparing ? observed : after.program()).then(after.readBack()));
+        }
+        List<PageState> pages = List.of();
+        if (idle || paired || comparing) {
+            Behaviour now = Behaviour.of(observed, ours.trace(), index, Map.of());
+            pages = now.pages();
+            if (paired && base != null) {
+                Trace old = base.run(path, observed).trace();
+                reach = onBase(
+                        reach,
+                        old,
+                        !now.differencesFrom(Behaviour.of(observed, old, index, Map.of()))
+                                .isEmpty());
+            }
+        }
+        Subject asked =
+                ours.failure() != null || !missed && Regression.possible(ours, idle ? 1 : index) ? worker.base() : null;
+        Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
+        result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
+        add(
+                new Transition(state, move, after.program(), reach, steps, result, pages, List.of(), null),
+                code,
+                comparing ? after.key(pages) : "");
+        return ours;
+    }
+
+    private Reach onBase(Reach reach, Trace old, boolean differs) {
+        int index = path.calls().size() + 1;
+        return reach.withBase(
+                old.code(index, index).within(worker.kernels().patch().old()), old.branches(index, index), differs);
+    }
+
+    /** Reports failures and regressions. A transition goes on after a regression, since the judge has yet to confirm it. */
+    private Result judge(Outcome ours, @Nullable Outcome theirs) {
+        worker.report(List.of(), ours, theirs);
+        if (Stream.concat(Stream.of(ours), Stream.ofNullable(theirs))
+                .anyMatch(outcome -> outcome.failures().stream().anyMatch(Failure::sensitive))) {
+            return Result.FAILED_PRIVATELY;
+        }
+        if (ours.failure() == null && theirs != null) {
+            worker.compare(ours, theirs);
+        }
+        return ours.failure() != null ? Result.FAILED : ours.paused() ? Result.PASSED : Result.ABANDONED;
+    }
+
+    /** The program on which two kernels are compared. */
+    public static Program compared(AddressSpace after) {
+        return after.program(after.observation(true)).then(after.readBack());
+    }
+
+    private Outcome compare(Transition bare, Code code, AddressSpace after, Subject base) {
+        Subject.Observed now = worker.tested().observe(null, path, compared(after));
+        Subject.Observed was = base.observe(null, path, compared(after));
+        Transition transition = bare.with(judge(now.outcome(), was.outcome()));
+        if (!transition.failed() && was.outcome().failure() == null) {
+            List<Behaviour.Difference> differences = now.behaviour().differencesFrom(was.behaviour());
+            transition = new Transition(
+                    state,
+                    bare.move(),
+                    bare.program(),
+                    bare.ranPatch() && !bare.idle()
+                            ? onBase(bare.reach(), was.outcome().trace(), false)
+                            : bare.reach(),
+                    bare.steps(),
+                    now.outcome().paused() ? Result.COMPARED : Result.ABANDONED,
+                    now.behaviour().pages(),
+                    differences,
+                    costs(bare, now, was, differences));
+        }
+        add(transition, code, after.key(now.behaviour().pages()));
+        return now.outcome();
+    }
+
+    private Transition.@Nullable Costs costs(
+            Transition bare, Subject.Observed now, Subject.Observed was, List<Behaviour.Difference> differences) {
+        Trace.Cost ours = now.outcome().trace().cost(path.calls().size() + 1);
+        Trace.Cost theirs = was.outcome().trace().cost(path.calls().size() + 1);
+        // A call with another result has done other work.
+        boolean comparable = !bare.move().has(CallRow.Flag.MACHINE_WIDE)
+                && !bare.move().has(CallRow.Flag.NOT_COMPARED)
+                && differences.stream()
+                        .allMatch(one -> one.observable().category().compareTo(Observable.Category.DATA) > 0);
+        return ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable
+                ? null
+                : new Transition.Costs(
+                        counts(ours, now, was), counts(theirs, was, now), ours.interrupts() != theirs.interrupts());
+    }
+
+    /** By {@link Transition.Metric}. */
+    private static List<Long> counts(Trace.Cost cost, Subject.Observed own, Subject.Observed other) {
+        return List.of(
+                cost.instructions(),
+                cost.invalidations(),
+                events("pgfault", own),
+                events("pswpin", own) + events("pswpout", own),
+                lost("thp", own.behaviour().pages(), other.behaviour().pages()),
+                lost("cont", own.behaviour().pages(), other.behaviour().pages()));
+    }
+
+    /** Both readings include the faults of the process that makes them, which need not be the same one. */
+    private static long events(String event, Subject.Observed call) {
+        String name = event + " in vmstat";
+        return Math.max(
+                0,
+                call.behaviour().counters().getOrDefault(name, 0L)
+                        - call.before().getOrDefault(name, 0L));
+    }
+
+    private static long lost(String flag, List<PageState> own, List<PageState> other) {
+        return IntStream.range(0, Math.min(own.size(), other.size()))
+                .filter(i -> own.get(i).has("valid")
+                        && !own.get(i).has(flag)
+                        && other.get(i).has(flag))
+                .limit(1)
+                .count();
+    }
+
+    private void add(Transition transition, Code code, String key) {
+        worker.result().transitions().add(new JobResult.Made(transition, code, key));
+        worker.count(Statistics.TRANSITIONS, transition.move().injected() ? 0 : 1);
+    }
+}

@@ -1,0 +1,398 @@
+package dev.pagetwin.checker.kernel.strategy;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.search.Agenda;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Corpus.Distance;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Tally;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.search.Visit.Plan;
+import dev.pagetwin.checker.kernel.state.Alphabet;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.Dimension.Value;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.state.State;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Makes single calls in saved states. Within a budget it spreads out from the transitions that reach the patch, one
+ * dimension or one call at a time. Without one it makes every call in every state, up to a depth.
+ */
+public final class BreadthFirst implements Strategy {
+    /** How many states a job visits, and how many calls it plans in each: entering one costs as much as a few. */
+    private static final int STATES = 6, FEW_CALLS = 3, MANY_CALLS = 48;
+
+    /** A slow call costs about as much as so many others, so it is offered that much less often. */
+    private static final int SLOWDOWN = 16;
+
+    /** The kinds of job, which take turns. */
+    public enum Mechanism {
+        /** Runs the programs of the index. */
+        SEED,
+        /** Makes a transition again, with one dimension of its start state changed. */
+        VARY,
+        /** Makes it again after one more call. */
+        PRECEDE,
+        /** Makes similar calls in its place, repeats it, and makes other calls after it. */
+        FOLLOW,
+        /** Goes on after a behaviour change, to see whether it does harm. */
+        PURSUE,
+        /** Goes through all start states. */
+        WIDEN,
+        COMPARE,
+        CHECK_LEAKS,
+        /** Makes every call in the next state of a complete search. */
+        EXHAUST
+    }
+
+    /** The turns in the check of a patch or a kernel. */
+    public static final List<Mechanism> CHECK = List.of(
+            Mechanism.SEED,
+            Mechanism.SEED,
+            Mechanism.VARY,
+            Mechanism.FOLLOW,
+            Mechanism.WIDEN,
+            Mechanism.COMPARE,
+            Mechanism.SEED,
+            Mechanism.VARY,
+            Mechanism.PRECEDE,
+            Mechanism.PURSUE,
+            Mechanism.CHECK_LEAKS,
+            Mechanism.WIDEN);
+
+    /** Those that build an index. It needs the code of each call, and no read-back. */
+    public static final List<Mechanism> INDEX = List.of(
+            Mechanism.WIDEN,
+            Mechanism.WIDEN,
+            Mechanism.FOLLOW,
+            Mechanism.WIDEN,
+            Mechanism.VARY,
+            Mechanism.WIDEN,
+            Mechanism.FOLLOW);
+
+    private final Corpus corpus;
+    private final Capabilities kernel;
+    private final StartStates valid;
+    private final List<StartState> starts;
+    private final Dice dice;
+    private final List<Mechanism> mechanisms;
+    private final int depth;
+
+    /** The programs of the index that have yet to run; in a complete search, the states that await their calls. */
+    private final Deque<State> queue;
+
+    private final Map<Mechanism, Agenda> agendas = new EnumMap<>(Mechanism.class);
+    private final Tally tried = new Tally();
+    private final Map<Move, int[]> triedWithValue = new HashMap<>();
+    private final Set<List<Object>> reached = new HashSet<>();
+    private final Set<Integer> visited = new HashSet<>();
+    private long possible;
+    private int turn;
+    private int widened;
+
+    private BreadthFirst(
+            Corpus corpus,
+            List<StartState> starts,
+            List<State> queue,
+            Dice dice,
+            List<Mechanism> mechanisms,
+            int depth) {
+        this.corpus = corpus;
+        this.kernel = corpus.kernels().features();
+        this.valid = corpus.valid();
+        this.starts = starts;
+        this.queue = new ArrayDeque<>(queue);
+        this.dice = dice;
+        this.mechanisms = mechanisms;
+        this.depth = depth;
+    }
+
+    /** For a budget. {@code seeds} are the programs of the index that enter a changed function. */
+    public static BreadthFirst sampling(
+            Corpus corpus, List<StartState> starts, List<State> seeds, Dice dice, List<Mechanism> mechanisms) {
+        List<State> plain =
+                seeds.stream().filter(seed -> !seed.last().injected()).toList();
+        return new BreadthFirst(corpus, starts, plain, dice, mechanisms, 0);
+    }
+
+    /** Makes every call after up to {@code depth - 1} that build states, and then ends. */
+    public static BreadthFirst complete(Corpus corpus, List<StartState> starts, int depth) {
+        List<State> states = starts.stream().map(State::new).toList();
+        return new BreadthFirst(
+                corpus, starts, states, new Dice(0), List.of(Mechanism.EXHAUST, Mechanism.CHECK_LEAKS), depth);
+    }
+
+    @Override
+    public Name name() {
+        return Name.BREADTH_FIRST;
+    }
+
+    @Override
+    public @Nullable Job next() {
+        for (int i = 0; i < mechanisms.size(); i++) {
+            Mechanism mechanism = mechanisms.get(turn++ % mechanisms.size());
+            Job job = mechanism == Mechanism.CHECK_LEAKS
+                    ? LeakCheck.of(agenda(mechanism).next(2 * STATES), kernel)
+                    : tour(plans(mechanism));
+            if (job != null) {
+                return job;
+            }
+        }
+        // Another strategy may wait for transitions that the index does not have.
+        return depth == 0 && !corpus.hit() ? tour(widen()) : null;
+    }
+
+    private List<Plan> plans(Mechanism mechanism) {
+        return switch (mechanism) {
+            case SEED -> seed();
+            case VARY -> around(mechanism, 2, this::vary);
+            case PRECEDE -> around(mechanism, 1, this::precede);
+            case FOLLOW -> around(mechanism, 1, this::follow);
+            case PURSUE -> around(mechanism, 1, this::pursue);
+            case COMPARE ->
+                around(mechanism, FEW_CALLS, one -> List.of(new Plan(one.from(), List.of(one.move()), Checks.COMPARE)));
+            case WIDEN -> widen();
+            case EXHAUST -> exhaust();
+            case CHECK_LEAKS -> List.of();
+        };
+    }
+
+    private Agenda agenda(Mechanism mechanism) {
+        Predicate<Transition> plain = one -> !one.move().injected();
+        Predicate<Transition> judged = plain.and(one -> one.result() != Transition.Result.MISSED_PATCH);
+        return agendas.computeIfAbsent(mechanism, any -> switch (mechanism) {
+            case CHECK_LEAKS -> new Agenda(corpus, 1, judged);
+            case COMPARE ->
+                new Agenda(
+                        corpus,
+                        1,
+                        judged.and(one -> corpus.kernels().compared()
+                                && one.result() != Transition.Result.COMPARED
+                                && Transition.comparable(one.from().moves())));
+            case PURSUE ->
+                new Agenda(
+                        corpus,
+                        Integer.MAX_VALUE,
+                        one -> one.reach().differs() || !one.differences().isEmpty());
+            default -> new Agenda(corpus, Integer.MAX_VALUE, plain);
+        });
+    }
+
+    private List<Plan> around(Mechanism mechanism, int count, Function<Transition, List<Plan>> plans) {
+        return agenda(mechanism).next(count).stream()
+                .flatMap(one -> plans.apply(one).stream())
+                .toList();
+    }
+
+    private @Nullable Job tour(List<Plan> plans) {
+        List<Plan> useful =
+                plans.stream().filter(plan -> !plan.moves().isEmpty()).toList();
+        for (Plan plan : useful) {
+            possible += visited.add(plan.state().toString().hashCode())
+                    ? alphabet(plan.state()).all().size()
+                    : 0;
+        }
+        return useful.isEmpty() ? null : new Visit.Tour(useful, depth == 0 ? Budget.JOB : Long.MAX_VALUE);
+    }
+
+    private List<Plan> seed() {
+        List<Plan> plans = new ArrayList<>();
+        for (State seed; plans.size() < STATES && (seed = queue.poll()) != null; ) {
+            plans.add(plan(seed.before(), Stream.of(seed.last()), Checks.DIRECTED));
+        }
+        return plans;
+    }
+
+    private List<Plan> vary(Transition one) {
+        StartState start = one.from().start();
+        List<Value> others = dice.shuffled(Dimension.VALUES);
+        others.removeAll(start.values());
+        List<Plan> plans = new ArrayList<>();
+        for (Value value : tried.least(List.of(one.reach().path(), one.move().type()), others, STATES / 2)) {
+            Stream.ofNullable(valid.vary(start, List.of(value)))
+                    .forEach(varied ->
+                            plans.add(again(one, new State(varied, one.from().moves()))));
+        }
+        return plans;
+    }
+
+    private List<Plan> precede(Transition one) {
+        Alphabet alphabet = alphabet(one.from());
+        List<Move> moves = offered(dice.oneIn(4) ? alphabet.all() : alphabet.builders());
+        return tried.least(List.of(Mechanism.PRECEDE, one.reach().path()), moves, STATES).stream()
+                .map(earlier -> again(one, one.from().then(earlier)))
+                .toList();
+    }
+
+    /** The same call in another state, and a few more that may reach the patch there. */
+    private Plan again(Transition one, State state) {
+        return plan(state, Stream.concat(Stream.of(one.move()), reaching(state, FEW_CALLS)), Checks.DIRECTED);
+    }
+
+    private List<Plan> follow(Transition one) {
+        State after = one.after();
+        Stream<Move> similar = offered(alphabet(one.from()).all()).stream()
+                .filter(move -> move.type() == one.move().type());
+        Stream<Move> next = Stream.of(
+                        Stream.of(one.move()),
+                        reaching(after, STATES),
+                        tried
+                                .least(
+                                        List.of(Mechanism.FOLLOW, one.reach().path()),
+                                        offered(alphabet(after).builders()),
+                                        STATES)
+                                .stream(),
+                        offered(alphabet(after).all()).stream().limit(MANY_CALLS))
+                .flatMap(moves -> moves);
+        return List.of(
+                plan(
+                        one.from(),
+                        Stream.concat(similar.limit(STATES), reaching(one.from(), FEW_CALLS)),
+                        Checks.DIRECTED),
+                plan(after, next, one.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED));
+    }
+
+    private List<Plan> pursue(Transition one) {
+        State after = one.after();
+        List<Move> builders = offered(alphabet(after).builders());
+        Stream<Move> any = offered(alphabet(after).all()).stream().limit(MANY_CALLS);
+        return List.of(
+                new Plan(after, List.of(dice.oneIn(2) ? one.move() : builders.get(0)), Checks.COMPARE),
+                plan(after, Stream.concat(builders.stream().limit(STATES), any), Checks.READ_BACK));
+    }
+
+    /** With the calls that reach the patch; with all, as long as a part of it has not been reached. */
+    private List<Plan> widen() {
+        boolean all = !corpus.hit() || dice.oneIn(corpus.horizon() == Distance.FAR ? 2 : 8);
+        List<Plan> plans = new ArrayList<>();
+        while (plans.size() < (all ? 1 : STATES - 2) && !starts.isEmpty()) {
+            State state = new State(starts.get(widened++ % starts.size()));
+            Stream<Move> moves = all
+                    ? Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS))
+                    : Stream.concat(reaching(state, STATES), Stream.of(Move.IDLE));
+            plans.add(plan(state, moves, Checks.DIRECTED));
+        }
+        return plans;
+    }
+
+    private List<Plan> exhaust() {
+        State state = queue.poll();
+        if (state == null) {
+            return List.of();
+        }
+        List<Move> building = new ArrayList<>(state.depth() == 0 ? List.of(Move.IDLE) : List.of());
+        building.addAll(state.depth() < depth - 1 ? alphabet(state).builders() : List.of());
+        List<Move> rest = new ArrayList<>(alphabet(state).all());
+        rest.removeAll(building);
+        return List.of(
+                new Plan(state, building, Checks.COMPARE),
+                new Plan(state, rest, corpus.kernels().directed() ? Checks.COMPARE_DIRECTED : Checks.COMPARE));
+    }
+
+    /** If no call runs the patch, it may have changed what they all work on, so all are read back. */
+    private Plan plan(State state, Stream<Move> moves, Checks wanted) {
+        boolean undirected = !corpus.kernels().directed() || !corpus.hit() && dice.oneIn(4);
+        return new Plan(
+                state,
+                moves.distinct().filter(move -> !corpus.made(state, move)).toList(),
+                corpus.indexing() ? Checks.DIRECTED : undirected ? Checks.READ_BACK : wanted);
+    }
+
+    private Stream<Move> reaching(State state, int count) {
+        Distance most =
+                corpus.horizon() == Distance.HIT || corpus.hit() && !dice.oneIn(4) ? Distance.HIT : Distance.NEAR;
+        return leastTried(state, move -> corpus.distance(move).compareTo(most) <= 0, count);
+    }
+
+    /** Each call should meet each value, so those come first that have met the values of this state least. */
+    private Stream<Move> leastTried(State state, Predicate<Move> wanted, int count) {
+        List<Move> moves = offered(alphabet(state).all().stream().filter(wanted).toList());
+        double[] novelty = new double[moves.size()];
+        for (int i = 0; i < novelty.length; i++) {
+            int[] counts = counts(moves.get(i));
+            for (Value value : state.start().values()) {
+                novelty[i] += 1.0 / (1 + counts[value.id()]);
+            }
+        }
+        List<Move> chosen = IntStream.range(0, novelty.length)
+                .boxed()
+                .sorted(Comparator.comparingDouble(i -> -novelty[i]))
+                .map(moves::get)
+                .filter(move -> !corpus.made(state, move))
+                .limit(count)
+                .toList();
+        chosen.forEach(move -> state.start().values().forEach(value -> counts(move)[value.id()]++));
+        return chosen.stream();
+    }
+
+    private int[] counts(Move move) {
+        return triedWithValue.computeIfAbsent(move, any -> new int[Dimension.VALUES.size()]);
+    }
+
+    /** In a random order. */
+    private List<Move> offered(List<Move> moves) {
+        List<Move> offered = dice.shuffled(moves);
+        offered.removeIf(move -> move.has(CallRow.Flag.SLOW) && !dice.oneIn(SLOWDOWN));
+        return offered;
+    }
+
+    private Alphabet alphabet(State state) {
+        return Alphabet.of(kernel, state);
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        for (JobResult.Made made : depth == 0 ? List.<JobResult.Made>of() : result.transitions()) {
+            Transition one = made.transition();
+            boolean builds = !one.failed()
+                    && one.after().depth() < depth
+                    && (one.idle() || alphabet(one.from()).builders().contains(one.move()));
+            if (builds && reached.add(List.of(one.from().start(), made.key())) && !one.idle()) {
+                queue.add(one.after());
+            }
+        }
+    }
+
+    /** The calls in the states that it has visited. */
+    @Override
+    public long possible() {
+        return possible;
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        Map<String, Long> left = new LinkedHashMap<>();
+        left.put(depth == 0 ? "programs of the index" : "states", (long) queue.size());
+        left.put(
+                "comparisons with the base",
+                depth == 0 ? agenda(Mechanism.COMPARE).waiting() : 0);
+        left.put("leak checks of transitions", agenda(Mechanism.CHECK_LEAKS).waiting());
+        return left;
+    }
+}

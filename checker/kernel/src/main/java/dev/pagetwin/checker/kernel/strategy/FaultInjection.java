@@ -1,0 +1,174 @@
+package dev.pagetwin.checker.kernel.strategy;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.search.Agenda;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.Profile;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.spec.syscall.Arg;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Fails each allocation and each swap I/O of a call in turn, and kills its process in it. A new path gets a leak check. */
+public final class FaultInjection implements Strategy {
+    /** The further allocations of a call are mostly a loop over its pages. */
+    private static final int MAX_FAILURES = 24;
+
+    private static final int KILLS = 4;
+
+    /** What fails, in the order of a transition's turns. */
+    enum Fault {
+        ALLOCATION_OR_IO,
+        KILL,
+        /** After an I/O error the specification lets a call fail for good, so this is judged more strictly. */
+        ALLOCATION
+    }
+
+    private final Corpus corpus;
+    private final Dice dice;
+    private final Deque<State> seeds;
+    private final Agenda calls;
+    private final Agenda errorPaths;
+    private int turn;
+    private long sweeps;
+    private long injected;
+    private long capped;
+
+    /** {@code seeds} are the programs of the index that enter a changed function. Some do so only on an error path. */
+    public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
+        this.corpus = corpus;
+        this.dice = dice;
+        this.seeds = seeds.stream()
+                .filter(seed -> seed.last().injected())
+                .map(seed ->
+                        seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0)))
+                .distinct()
+                .collect(Collectors.toCollection(ArrayDeque::new));
+        this.calls = new Agenda(
+                corpus,
+                Fault.values().length,
+                one -> !one.idle()
+                        && !one.move().injected()
+                        && !one.call().has(Arg.ERROR)
+                        && !one.move().has(CallRow.Flag.NO_INJECTION));
+        this.errorPaths =
+                new Agenda(corpus, 1, one -> one.move().injected() && one.result() != Transition.Result.MISSED_PATCH);
+    }
+
+    @Override
+    public Name name() {
+        return Name.FAULT_INJECTION;
+    }
+
+    @Override
+    public @Nullable Job next() {
+        Job job = turn++ % 3 == 0 ? null : leakCheck();
+        job = job == null ? sweep() : job;
+        return job == null ? leakCheck() : job;
+    }
+
+    private @Nullable Job leakCheck() {
+        return LeakCheck.of(errorPaths.next(1), corpus.kernels().features());
+    }
+
+    private @Nullable Job sweep() {
+        Agenda.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.next() : null;
+        if (next == null) {
+            State seed = seeds.poll();
+            return seed == null ? null : sweep(seed.before(), seed.last());
+        }
+        State from = next.transition().from();
+        Move move = next.transition().move();
+        StartState fallible = corpus.valid()
+                .vary(
+                        from.start(),
+                        List.of(Dimension.value("io=fallible"), from.start().get("folio")));
+        return switch (Fault.values()[next.earlier()]) {
+            case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
+            // Another process has to be left.
+            case KILL -> sweep(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
+            case ALLOCATION -> sweep(from, move);
+        };
+    }
+
+    private Job sweep(State from, Move move) {
+        return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
+    }
+
+    /** With {@link Arg#KILL} it tries a few delays, and else each value of {@link Arg#FAIL_NTH}. */
+    record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Visit visit = Visit.enter(worker, from);
+            if (visit != null && move.call().has(Arg.KILL)) {
+                kill(worker, visit);
+            } else if (visit != null) {
+                fail(worker, visit);
+            }
+        }
+
+        private void fail(Worker worker, Visit visit) {
+            for (int nth = 1; nth <= MAX_FAILURES && !worker.spent(4 * Budget.JOB); nth++) {
+                Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
+                if (outcome == null) {
+                    return;
+                }
+                worker.count(Statistics.INJECTED, 1);
+                if (outcome.crashed()) {
+                    return;
+                }
+            }
+            worker.count(Statistics.CAPPED, 1);
+        }
+
+        private void kill(Worker worker, Visit visit) {
+            AddressSpace space = visit.space();
+            Profile profile = worker.tested().profile(space.program(), space.place(move.with(Arg.KILL, 0)));
+            Dice dice = new Dice(seed);
+            for (int i = 0; profile != null && i < KILLS && !worker.spent(Budget.JOB); i++) {
+                worker.count(
+                        Statistics.INJECTED,
+                        visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks) == null ? 0 : 1);
+            }
+        }
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        sweeps += job instanceof Sweep ? 1 : 0;
+        injected += result.statistics().get(Statistics.INJECTED);
+        capped += result.statistics().get(Statistics.CAPPED);
+    }
+
+    /** The calls that wait are taken to have as many as the others. */
+    @Override
+    public long possible() {
+        return injected + (calls.waiting() + seeds.size()) * injected / Math.max(1, sweeps);
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return new TreeMap<>(Map.of(
+                "leak checks of error paths", errorPaths.waiting(), "calls with further failures to inject", capped));
+    }
+}

@@ -1,0 +1,290 @@
+package dev.pagetwin.checker.kernel.strategy;
+
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.calls.CallTable.Part;
+import dev.pagetwin.checker.kernel.compare.RaceComparison;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.search.Agenda;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.JobResult.Schedule;
+import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.Patch;
+import dev.pagetwin.checker.kernel.search.Profile;
+import dev.pagetwin.checker.kernel.search.Reach;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.search.Tally;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Alphabet;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Move;
+import dev.pagetwin.checker.kernel.state.Race;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Lets the calls that reach the patch race with others, in both roles: with one preemption, with two, and on two CPUs.
+ * No racing call and no moment is ruled out. Code that only a race reaches retries or backs out, which is where
+ * references get lost. So a new path gets a leak check, a comparison with the base, and more schedules.
+ */
+public final class Races implements Strategy {
+    private static final int RACING_CALLS = 4, SCHEDULES = 4;
+
+    /** In microseconds. Reclaim needs several passes before it takes a page that was just written. */
+    private static final int RECLAIM_TIME = 800;
+
+    private final Corpus corpus;
+    private final Dice dice;
+    private final Agenda calls;
+    private final Tally tried = new Tally();
+    private final Set<List<Object>> seen = new HashSet<>();
+    private final Deque<Job> leakChecks = new ArrayDeque<>();
+    private final Deque<Job> comparisons = new ArrayDeque<>();
+    private final Deque<Job> rewards = new ArrayDeque<>();
+    private final BitSet ran = new BitSet();
+    private int read;
+    private int turn;
+    private int samples;
+    private long possible;
+
+    public Races(Corpus corpus, Dice dice) {
+        this.corpus = corpus;
+        this.dice = dice;
+        this.calls = new Agenda(
+                corpus, Integer.MAX_VALUE, one -> !one.idle() && !one.call().has(Arg.ERROR) && mayRace(one.move()));
+    }
+
+    private static boolean mayRace(Move move) {
+        return !move.injected() && !move.has(CallRow.Flag.RARE);
+    }
+
+    @Override
+    public Name name() {
+        return Name.RACES;
+    }
+
+    @Override
+    public @Nullable Job next() {
+        Job job = switch (turn++ % 6) {
+            case 1 -> leakChecks.poll();
+            case 3 -> comparisons.poll();
+            case 5 -> rewards.poll();
+            default -> null;
+        };
+        Agenda.Turn next = job == null ? calls.next() : null;
+        if (next == null) {
+            return job;
+        }
+        Transition one = next.transition();
+        int cpus = Budget.cpus(++samples, corpus.kernels().features());
+        return new Sample(one.from(), one.move(), racing(one), SCHEDULES, cpus, dice.seed());
+    }
+
+    /** One that contends for pages, one that runs the patch too, one that changes pages, and any. */
+    private List<Move> racing(Transition one) {
+        List<Move> moves = dice.shuffled(
+                Alphabet.of(corpus.kernels().features(), one.from()).all());
+        Part same = one.move().part() == Part.WHOLE || one.move().part() == Part.GIVEN
+                ? Part.HEAD
+                : one.move().part();
+        moves.removeIf(move -> !mayRace(move)
+                || move.has(CallRow.Flag.SLOW) && !dice.oneIn(RACING_CALLS)
+                || move.part() != same
+                        && (move.part() != Part.WHOLE || move.type().access()));
+        List<Predicate<Move>> classes = List.of(
+                move -> move.has(CallRow.Flag.CONTENDS),
+                move -> corpus.distance(move) == Corpus.Distance.HIT,
+                move -> move.has(CallRow.Flag.DESTRUCTIVE)
+                        || !CallTable.row(move.type()).family().isEmpty(),
+                move -> true);
+        List<Move> chosen = new ArrayList<>(List.of(dice.oneIn(2) ? one.move() : Move.IDLE));
+        for (Predicate<Move> wanted : classes) {
+            List<Move> some = moves.stream().filter(wanted).toList();
+            List<CallType> types = some.stream().map(Move::type).distinct().toList();
+            tried.least(List.of(one.reach().path(), classes.indexOf(wanted)), types, 1)
+                    .forEach(type -> some.stream()
+                            .filter(move -> move.type() == type)
+                            .limit(1)
+                            .forEach(chosen::add));
+        }
+        return chosen;
+    }
+
+    /**
+     * So many schedules of a call against each of some others. {@link Move#IDLE} stands for the call that has led to
+     * the state: if that is interrupted, the changed code finds its work half done.
+     */
+    record Sample(State from, Move move, List<Move> racing, int schedules, int cpus, long seed) implements Job {
+        @Override
+        public void run(Worker worker) {
+            AddressSpace space = AddressSpace.of(worker.kernels().features(), from);
+            if (space == null) {
+                return;
+            }
+            int latency = worker.latency(cpus);
+            Dice dice = new Dice(seed);
+            Call own = single(space.place(move), 0);
+            List<Call> path = space.program().calls();
+            Call last = single(path.get(path.size() - 1), 1);
+            AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
+            for (Move other : racing) {
+                Call call = single(space.place(other), 1);
+                for (int i = 0; i < schedules && !worker.spent(2 * Budget.JOB); i++) {
+                    // In the longest list the page changes, and returns to the state in which the first call found it.
+                    List<Call> calls = dice.oneIn(3)
+                            ? List.of(call, own)
+                            : dice.oneIn(6) ? List.of(own, call, last.with(Arg.MM, call.mm())) : List.of(own, call);
+                    Race race = other.equals(Move.IDLE) && earlier != null
+                            ? Race.of(earlier, cpus, List.of(last, own))
+                            : Race.of(space, cpus, calls);
+                    if (race != null && !attempt(worker, race, other, dice, latency)) {
+                        return;
+                    }
+                }
+            }
+        }
+
+        /** The specification orders only accesses of one instruction. Each thread writes a granule of its own. */
+        private static Call single(Call call, int thread) {
+            return !call.type().access()
+                    ? call.type() == CallType.RECLAIM ? call.with(Arg.WAIT, RECLAIM_TIME) : call
+                    : call.as(call.type() == CallType.READ ? CallType.LOAD : call.type())
+                            .with(Arg.LEN, 1)
+                            .with(Arg.GRANULES, 1)
+                            .with(Arg.GRANULE, thread);
+        }
+
+        /** Returns whether it has passed. A bug of the base would fail at many points. */
+        private boolean attempt(Worker worker, Race untimed, Move other, Dice dice, int latency) {
+            Subject tested = worker.tested();
+            Profile first = tested.profile(untimed.path(), untimed.calls().get(0));
+            Profile second = cpus == 1 && dice.oneIn(3)
+                    ? tested.profile(untimed.path(), untimed.calls().get(1))
+                    : null;
+            boolean twice = second != null && (second.runsPatch() || dice.oneIn(4));
+            Race race = untimed.at(
+                    first == null ? 0 : first.draw(dice) - latency,
+                    twice && second != null ? Math.max(1, second.draw(dice) - latency) : 0);
+            Outcome outcome = tested.run(race.path(), race.program());
+            worker.report(List.of(), outcome, null);
+            worker.count(Statistics.SCHEDULES, 1);
+            worker.count(Statistics.ON_TWO_CPUS, cpus - 1);
+            worker.count(Statistics.RACING + race.calls().get(1).type().text(), 1);
+            Trace trace = outcome.trace();
+            Trace.Completion one = trace.completion(race.first());
+            Trace.Completion two = trace.completion(race.first() + 1);
+            if (outcome.paused() && one != null && two != null && first != null) {
+                boolean overlap = one.start() < two.start() && two.start() < one.end();
+                worker.count(Statistics.OVERLAPPED, overlap ? 1 : 0);
+                worker.count(Statistics.PREEMPTED_TWICE, twice && overlap && one.end() < two.end() ? 1 : 0);
+                int end = race.first() + race.calls().size() - 1;
+                Patch patch = worker.kernels().patch();
+                Code code = trace.code(race.first(), end);
+                worker.result()
+                        .schedules()
+                        .add(new Schedule(
+                                race,
+                                other,
+                                Reach.of(patch, code, trace.branches(race.first(), end)),
+                                worker.kernels().directed() ? code.within(patch.functions()) : code,
+                                List.copyOf(RaceComparison.outcome(race, outcome)
+                                                .values())
+                                        .hashCode(),
+                                first.length()));
+            }
+            return outcome.failure() == null;
+        }
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        for (; read < corpus.entries().size(); read++) {
+            corpus.entries().get(read).transition().reach().sites().forEach(site -> seen.add(List.of(site)));
+        }
+        if (job instanceof Sample sample) {
+            ran.or(corpus.ranByCalls());
+            Map<List<CallType>, Set<Integer>> outcomes = new HashMap<>();
+            for (Schedule schedule : result.schedules()) {
+                List<CallType> types =
+                        schedule.race().calls().stream().map(Call::type).toList();
+                Set<Integer> known = outcomes.computeIfAbsent(types, any -> new HashSet<>());
+                possible += known.isEmpty() ? schedule.points() : 0;
+                learn(sample, schedule, known.add(schedule.outcome()) && known.size() > 1);
+            }
+        }
+    }
+
+    /** {@code timed} says that the same calls had another outcome at another moment. */
+    private void learn(Sample sample, Schedule schedule, boolean timed) {
+        boolean newCode = schedule.code().addTo(ran);
+        for (int site : schedule.reach().sites()) {
+            newCode |= seen.add(List.of(site));
+        }
+        // The guest with two CPUs counts no kmalloc objects.
+        boolean newPath = seen.add(List.of(schedule.reach().context(), sample.cpus));
+        if (newCode || newPath) {
+            enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), newCode);
+        }
+        if (newCode) {
+            rewards.add(new Sample(
+                    sample.from,
+                    sample.move,
+                    List.of(schedule.racing()),
+                    RACING_CALLS * SCHEDULES,
+                    sample.cpus,
+                    dice.seed()));
+        }
+        if ((newCode || timed && seen.add(List.of("outcome", schedule.outcome())))
+                && schedule.reach().path() != 0
+                && corpus.kernels().compared()
+                && RaceComparison.applies(sample.from, schedule.race())) {
+            enqueue(
+                    comparisons,
+                    new RaceComparison(sample.from, schedule.race()),
+                    newCode || sample.schedules > SCHEDULES);
+        }
+    }
+
+    private static void enqueue(Deque<Job> jobs, Job job, boolean urgent) {
+        if (urgent) {
+            jobs.addFirst(job);
+        } else {
+            jobs.addLast(job);
+        }
+    }
+
+    /** One for each instruction of the interrupted call, in the pairs of calls that it has tried. */
+    @Override
+    public long possible() {
+        return possible;
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return new TreeMap<>(Map.of(
+                "leak checks of races", (long) leakChecks.size(), "comparisons of races", (long) comparisons.size()));
+    }
+}

@@ -1,0 +1,89 @@
+package dev.pagetwin.checker.kernel.strategy;
+
+import dev.pagetwin.checker.kernel.search.Job;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.translate.Replayer;
+import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Replays saved counterexamples, each once. */
+public final class Replay implements Strategy {
+    private static final int FILES_PER_JOB = 6;
+
+    private final List<KernelInput> inputs;
+    private final int possible;
+    private int sent;
+
+    /** Their order is drawn, since neighbours in a directory are alike. The {@code redundant} ones are left out. */
+    public Replay(List<KernelInput> all, Set<String> redundant, Dice dice) {
+        this.inputs = dice.shuffled(
+                all.stream().filter(input -> !redundant.contains(input.name())).toList());
+        this.possible = all.size();
+    }
+
+    @Override
+    public Name name() {
+        return Name.REPLAY;
+    }
+
+    @Override
+    public @Nullable Job next() {
+        List<KernelInput> some = inputs.subList(sent, Math.min(inputs.size(), sent + FILES_PER_JOB));
+        sent += some.size();
+        return some.isEmpty() ? null : new Batch(List.copyOf(some));
+    }
+
+    record Batch(List<KernelInput> inputs) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Subject base = worker.base();
+            Replayer replayer = new Replayer(
+                    worker.tested().runner(),
+                    base == null ? null : base.runner(),
+                    worker.kernels().features());
+            BitSet ran = replayer.runner().coverage();
+            // The code of the boot belongs to no file.
+            replayer.runner().reset(Call.of(CallType.SETUP));
+            for (int i = 0; i < inputs.size() && !worker.requested(); i++) {
+                worker.result().coverage().or(ran);
+                ran.clear();
+                Replayer.Result result =
+                        replayer.replay(inputs.get(i), worker.kernels().patch().functions());
+                worker.result()
+                        .replayed()
+                        .add(new JobResult.Replayed(
+                                inputs.get(i).name(),
+                                result.verdict(),
+                                result.message(),
+                                worker.kernels().directed() ? Code.NONE : Code.of(ran)));
+                result.failures().forEach(finding -> worker.result().failures().add(new JobResult.Failed(finding)));
+                worker.count(Statistics.REPLAYED, result.verdict() == Verdict.SKIP ? 0 : 1);
+            }
+        }
+    }
+
+    @Override
+    public long possible() {
+        return possible;
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return Map.of(
+                "counterexamples with no path of their own through the changed functions",
+                (long) possible - inputs.size());
+    }
+}

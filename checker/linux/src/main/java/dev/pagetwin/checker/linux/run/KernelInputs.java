@@ -1,0 +1,30 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.run.CexFiles;
+import dev.pagetwin.checker.target.BadInput;
+import java.nio.file.Path;
+
+/** Reads counterexamples for a whole kernel. */
+public final class KernelInputs {
+    private KernelInputs() {}
+
+    public static KernelInput.Calls readCalls(Path file) {
+        KernelInput input = read(file);
+        if (input instanceof KernelInput.Calls calls) {
+            return calls;
+        }
+        throw new BadInput(
+                input.name() + ": found a step-level counterexample, expected one from check --kernel or --linux");
+    }
+
+    /** Reads a file or a mail, or standard input for {@code -}. */
+    public static KernelInput read(Path file) {
+        CexFiles.Input input = CexFiles.input(file);
+        KernelCex calls = input.kernel();
+        return calls == null
+                ? new KernelInput.Steps(input.name(), input.steps().counterexample())
+                : new KernelInput.Calls(input.name(), calls);
+    }
+}

@@ -1,0 +1,168 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.compare.Change;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.translate.Replayer;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judgement;
+import dev.pagetwin.checker.kernel.triage.Shrinker;
+import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The commands {@code replay} and {@code shrink}. */
+final class KernelReplay {
+    /** What a PASS of {@link #shrink} says. */
+    static final String SHRUNK = "the shrunk counterexample fails from the initial state";
+
+    private final KernelRun run;
+    private final RunContext context;
+    private final KernelSummary summary;
+    private final Runner runner;
+    private final @Nullable Runner base;
+    private final Replayer replayer;
+
+    KernelReplay(KernelRun run) {
+        this.run = run;
+        this.context = run.context();
+        this.summary = run.summary();
+        this.runner = run.runner();
+        this.base = run.base();
+        this.replayer = new Replayer(runner, base, run.features());
+    }
+
+    /** If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
+    void replay(List<KernelInput> inputs, boolean strict) {
+        OverallProgress.stage(context, 1);
+        List<Finding> ofBase = new ArrayList<>();
+        BitSet changed = runner.image().marks();
+        Runner unpatched = base;
+        for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
+            KernelInput input = inputs.get(i);
+            context.progress().at("replaying", i, inputs.size());
+            BitSet earlier = (BitSet) runner.coverage().clone();
+            runner.coverage().clear();
+            Replayer.Result result = replayer.replay(input, Code.NONE);
+            boolean passed = result.verdict() == Verdict.PASS;
+            if (passed && unpatched != null && (changed.isEmpty() || changed.intersects(runner.coverage()))) {
+                ofBase.addAll(new Replayer(unpatched, null, run.features())
+                        .replay(input, Code.NONE)
+                        .failures());
+            }
+            runner.coverage().or(earlier);
+            if (result.verdict() == Verdict.FAIL) {
+                addFailures(input, result);
+            } else if (passed
+                    && input instanceof KernelInput.Calls calls
+                    && calls.cex().finding().failure().kind() == Failure.Kind.CHANGE) {
+                addChange(calls, strict);
+            } else {
+                summary.add(TestResult.of(input.name(), result.verdict(), result.message()));
+            }
+        }
+        run.findFixed(ofBase);
+    }
+
+    /** A known failure must not hide a new one. After that, the others are mostly its consequences. */
+    private void addFailures(KernelInput input, Replayer.Result result) {
+        for (Finding finding : result.failures()) {
+            Judgement judgement = run.judge().judge(finding, false);
+            Bug bug = new Bug(judgement.finding().signature(), judgement, 1);
+            TestResult test = run.failures().replayed(input.name(), bug);
+            boolean varied = input instanceof KernelInput.Calls calls
+                    && !calls.cex().finding().programs().containsAll(finding.programs());
+            run.add(
+                    bug,
+                    varied
+                            ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
+                            : test);
+            if (test.isNewFailure() && !context.baseline().accepts(test.signature())) {
+                return;
+            }
+        }
+    }
+
+    private void addChange(KernelInput.Calls input, boolean strict) {
+        Finding change = input.cex().finding();
+        run.releaseVms();
+        String now = Change.valueOn(runner.image(), change);
+        String was = base == null ? now : Change.valueOn(base.image(), change);
+        String text = change.failure().subject() + " is " + now;
+        if (now == null || was == null) {
+            summary.add(TestResult.of(input.name(), Verdict.INCONCLUSIVE, "the program does not run to its end"));
+        } else if (now.equals(was)) {
+            summary.add(TestResult.of(
+                    input.name(),
+                    Verdict.PASS,
+                    text + (base == null ? "" : " on both kernels") + "; the file says: "
+                            + change.failure().message()));
+        } else {
+            TestResult test = TestResult.of(
+                    input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
+            summary.compared(List.of(test.withSignature(change.failure().title())), strict);
+        }
+    }
+
+    void shrink(KernelInput.Calls input, Path file) {
+        Failure recorded = input.cex().finding().failure();
+        if (recorded.kind() == Failure.Kind.CHANGE) {
+            throw new BadInput(input.name() + ": found a behaviour change, expected a failure");
+        }
+        if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
+            throw new BadInput(
+                    input.name() + ": found a regression, expected --linux and --patch to compare with the base");
+        }
+        Replayer.Result before = replayer.replay(input, Code.NONE);
+        if (before.failures().isEmpty()) {
+            summary.add(TestResult.of(
+                    input.name(),
+                    before.verdict() == Verdict.PASS ? Verdict.FAIL : Verdict.INCONCLUSIVE,
+                    "does not reproduce: " + before.message()));
+            return;
+        }
+        Finding start = before.failures().get(0);
+        context.progress().at("shrinking", 0, 0);
+        Judgement judgement = run.judge().judge(start, base != null);
+        // The judge spends little on a known bug, but here the user has asked for it.
+        Finding shrunk = base != null
+                        && (judgement instanceof Judgement.New
+                                || start.failure().source() == Failure.Source.BASE)
+                ? judgement.finding()
+                : Shrinker.shrink(runner, run.features(), context.stop(), start, any -> true, any -> false);
+        if (base != null) {
+            summary.line(
+                    Topic.BASE,
+                    judgement instanceof Judgement.Known known
+                            ? known.rule().text()
+                            : judgement instanceof Judgement.Unconfirmed doubt
+                                    ? doubt.why().text()
+                                    : "does not have this failure");
+        }
+        KernelFailures rules = run.failures().of(new Bug(shrunk.signature(), judgement, 1));
+        Path output = rules.path(
+                shrunk,
+                file.toString().equals("-")
+                        ? KernelFailures.name(shrunk) + Counterexamples.ENDING
+                        : String.valueOf(file.getFileName()));
+        String message = shrunk.program().calls().size() + " calls, was "
+                + start.program().calls().size();
+        if (rules.write(shrunk, output)) {
+            summary.line(Topic.SHRUNK, message);
+            summary.written(output, rules.withheld(shrunk));
+            summary.add(TestResult.of(output.toString(), Verdict.PASS, message));
+        } else {
+            summary.add(TestResult.of(output.toString(), Verdict.INCONCLUSIVE, "not written"));
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.host.Digest;
+import dev.pagetwin.checker.kernel.campaign.Campaign;
+import dev.pagetwin.checker.kernel.campaign.Journal;
+import dev.pagetwin.checker.kernel.campaign.Store;
+import dev.pagetwin.checker.kernel.compare.Comparison;
+import dev.pagetwin.checker.kernel.oracle.KernelFunction;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Engine;
+import dev.pagetwin.checker.kernel.search.Index;
+import dev.pagetwin.checker.kernel.search.Kernels;
+import dev.pagetwin.checker.kernel.search.Patch;
+import dev.pagetwin.checker.kernel.search.Scheduler;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
+import dev.pagetwin.checker.kernel.strategy.FaultInjection;
+import dev.pagetwin.checker.kernel.strategy.Races;
+import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
+import dev.pagetwin.checker.kernel.strategy.Replay;
+import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.text.Phrases;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report. */
+final class KernelSearch {
+    /**
+     * What the check of a patch needs beyond that of a kernel.
+     *
+     * @param cache a directory for the index of the base
+     * @param index the budget of that index
+     * @param seed that of that index, which the base decides
+     * @param incomplete whether changed lines that did not run are worth a longer search
+     */
+    record Tree(Path cache, Budget index, long seed, SearchReport.Policy policy, Predicate<BitSet> incomplete) {}
+
+    /** That of the search that {@code --resume} goes on with. */
+    private record Seed(long value) {}
+
+    private final KernelRun run;
+    private final KernelTarget target;
+    private final RunContext context;
+    private final Campaign campaign;
+    private final Corpus corpus;
+    private final @Nullable Store saved;
+    private final long seed;
+    private final Set<String> changedFunctions = new HashSet<>();
+
+    KernelSearch(KernelRun run) {
+        this.run = run;
+        this.target = run.target();
+        this.context = run.context();
+        VmConfig base = target.base();
+        Runner unpatched = run.base();
+        BitSet changed = target.vm().marks();
+        List<KernelFunction> functions =
+                changed.isEmpty() ? List.of() : run.runner().functions();
+        Patch patch = Patch.of(changed, functions, base == null ? new BitSet() : base.marks());
+        changedFunctions.addAll(functions.stream()
+                .filter(one -> one.has(patch.changed()))
+                .map(KernelFunction::name)
+                .toList());
+        this.campaign = new Campaign(target.vm(), base, run.features(), patch);
+        this.corpus = new Corpus(
+                new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image()),
+                false);
+        Path resume = target.search().resume();
+        // A subdirectory can be made owner-only without changing the user's directory.
+        Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
+        Seed earlier = store == null || target.search().seeded() ? null : store.read("seed", Seed.class);
+        this.saved = store;
+        this.seed = earlier == null ? context.seed() : earlier.value;
+        if (store != null) {
+            store.write("seed", new Seed(seed));
+        }
+    }
+
+    /** The budget that the user's options leave of a default one. */
+    static Budget budget(RunContext context, Budget standard) {
+        Long steps = context.budget().steps();
+        return steps != null ? Budget.of(steps) : context.budget().time() == null ? standard : Budget.UNLIMITED;
+    }
+
+    /** Searches with the chosen strategies, within a budget. {@code tree} is null for a kernel image. */
+    void check(@Nullable Tree tree) {
+        List<KernelInput> inputs =
+                target.regressions().stream().map(KernelInputs::read).toList();
+        Index index = tree == null || !corpus.kernels().directed() ? null : index(tree, inputs);
+        Dice dice = new Dice(seed);
+        List<StartState> starts = index == null ? corpus.valid().covering(dice.split()) : index.starts();
+        Predicate<KernelFunction> changed = one -> changedFunctions.contains(one.name())
+                || one.has(campaign.patch().old());
+        List<State> seeds = index == null ? List.of() : index.entering(changed);
+        Set<Name> chosen = target.search().strategies();
+
+        List<BreadthFirst.Mechanism> mechanisms =
+                chosen.contains(Name.BREADTH_FIRST) ? BreadthFirst.CHECK : List.of(BreadthFirst.Mechanism.SEED);
+        List<Strategy> strategies = new ArrayList<>(List.of(
+                BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms),
+                new Replay(
+                        inputs,
+                        index == null || !chosen.contains(Name.BREADTH_FIRST) ? Set.of() : index.redundant(changed),
+                        dice.split()),
+                new FaultInjection(corpus, seeds, dice.split()),
+                new Races(corpus, dice.split()),
+                new RandomPrograms(corpus, starts, dice.split())));
+        // Races and injected failures need calls that are known to reach the patch.
+        boolean needsCalls = chosen.contains(Name.RACES) || chosen.contains(Name.FAULT_INJECTION);
+        strategies.removeIf(one -> !chosen.contains(one.name()) && !(needsCalls && one.name() == Name.BREADTH_FIRST));
+        Stream.of(Name.values())
+                .filter(name -> !chosen.contains(name))
+                .forEach(name -> run.summary().line(Topic.SKIPPED, name + ", because of --strategy"));
+        if (chosen.size() < Name.values().length) {
+            run.summary().caveat("only some strategies ran");
+        }
+        Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
+        Stream.ofNullable(index).forEach(known -> known.failures().forEach(triage::failsOnBase));
+        Budget budget = budget(context, tree == null ? Budget.FOR_KERNEL : Budget.FOR_PATCH);
+        search(strategies, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
+    }
+
+    /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
+    void explore(ExploreRequest request, SearchReport.Policy policy) {
+        List<StartState> starts = request.starts(corpus.valid(), new Dice(seed));
+        List<Strategy> strategies = new ArrayList<>(List.of(BreadthFirst.complete(corpus, starts, request.depth())));
+        if (corpus.kernels().directed()) {
+            strategies.add(new FaultInjection(corpus, List.of(), new Dice(seed)));
+        }
+        search(strategies, Budget.UNLIMITED, new Triage(run, true, ran -> false), starts, request.depth(), policy);
+    }
+
+    private void search(
+            List<Strategy> strategies,
+            Budget budget,
+            Triage triage,
+            List<StartState> starts,
+            int depth,
+            SearchReport.Policy policy) {
+        Scheduler scheduler = new Scheduler(corpus, strategies);
+        Engine engine = target.search().engine(campaign, corpus.kernels(), context);
+        Store store = saved;
+        Journal journal = store == null ? null : new Journal(store, engine, context.stop());
+        run.releaseVms();
+        OverallProgress.stage(context, 0.85);
+        triage.run(scheduler, journal == null ? engine : journal, budget, () -> journal == null ? 0 : journal.reused());
+        if (journal != null) {
+            run.summary()
+                    .line(
+                            Topic.RESUMED,
+                            Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
+        }
+        run.runner().coverage().or(corpus.coverage());
+        corpus.entries().stream()
+                .filter(entry -> entry.transition().ranPatch() && entry.rank() <= 2)
+                .forEach(entry -> run.sample(entry.transition().program()));
+        run.summary().detail(Topic.SEARCHED, "seed " + seed);
+        context.progress().at("confirming differences", 0, 0);
+        // After --fail-fast has ended the search, nobody waits for the rest.
+        Comparison comparison = triage.endedEarly() ? null : Comparison.of(corpus, context.stop());
+        new SearchReport(corpus, scheduler.rows(), starts, depth, comparison, triage).addTo(run, policy);
+        run.findFixed(triage.ofBase());
+    }
+
+    /** From the cache, or else from a search of the base. Null if there is no base. */
+    private @Nullable Index index(Tree tree, List<KernelInput> inputs) {
+        Runner base = run.base();
+        VmConfig vm = target.base();
+        if (base == null || vm == null) {
+            return null;
+        }
+        Campaign ofBase = new Campaign(vm, null, run.features(), Patch.NONE);
+        Store store = new Store(tree.cache, ofBase, run.summary()::problem);
+        String name = "index-"
+                + Digest.of(
+                        tree.index.toString(),
+                        inputs.stream()
+                                .map(input -> input.name() + input.text())
+                                .collect(Collectors.joining()));
+        Index index = store.read(name, Index.class);
+        if (index == null) {
+            Index.Builder builder = new Index.Builder(base.functions(), context.progress(), context.stop());
+            Corpus all = new Corpus(new Kernels(run.features(), Patch.NONE, base.image(), null), true);
+            Dice dice = new Dice(tree.seed);
+            List<StartState> starts = all.valid().covering(dice.split());
+            run.releaseVms();
+            OverallProgress.stage(context, 0.7);
+            new Scheduler(
+                            all,
+                            List.of(
+                                    BreadthFirst.sampling(all, starts, List.of(), dice.split(), BreadthFirst.INDEX),
+                                    new Replay(inputs, Set.of(), dice.split()),
+                                    new FaultInjection(all, List.of(), dice.split()),
+                                    new RandomPrograms(all, starts, dice.split())))
+                    .run(target.search().engine(ofBase, all.kernels(), context), tree.index, builder);
+            index = builder.build(starts);
+            if (!context.stop().requested()) {
+                store.write(name, index);
+            }
+        }
+        return index;
+    }
+}

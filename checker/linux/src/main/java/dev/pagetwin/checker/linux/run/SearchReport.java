@@ -1,0 +1,387 @@
+package dev.pagetwin.checker.linux.run;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.compare.Change;
+import dev.pagetwin.checker.kernel.compare.Comparison;
+import dev.pagetwin.checker.kernel.compare.CostChange;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Scheduler.Row;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Transition.Result;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.linux.html.Matrix;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.text.Wrap;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Says what a search has tested, and what a patch changes.
+ *
+ * @param starts the start states that it was given
+ * @param depth that of a complete search; 0 for one within a budget
+ * @param comparison null if a failure or an interrupt has ended the search
+ */
+record SearchReport(
+        Corpus corpus,
+        List<Row> rows,
+        List<StartState> starts,
+        int depth,
+        @Nullable Comparison comparison,
+        Triage triage) {
+    private static final int COSTS_SHOWN = 3;
+
+    /** Fewer tests say nothing about a kernel. */
+    private static final int MIN_TESTS = 100;
+
+    /**
+     * What becomes of a behaviour change.
+     *
+     * @param strict whether it is a failure
+     * @param culprit names the patch that causes it
+     */
+    record Policy(boolean strict, Function<Change, String> culprit) {
+        static final Policy LENIENT = new Policy(false, change -> "");
+    }
+
+    void addTo(KernelRun run, Policy policy) {
+        KernelSummary summary = run.summary();
+        List<Transition> transitions = corpus.transitions();
+        JsonObject json = Json.object(
+                "strategies", Json.array(rows, SearchReport::json),
+                "states", transitions.stream().map(Transition::from).distinct().count(),
+                "transitions", transitions.size(),
+                "ranPatch", transitions.stream().filter(Transition::ranPatch).count(),
+                "compared", count(transitions, Result.COMPARED));
+        describeStrategies(summary);
+        describeTransitions(summary, transitions);
+        describeValues(summary, transitions);
+        describeCounts(summary);
+        summary.replayed(corpus.total().replayed());
+        summary.lacks(run.features());
+        Comparison found = comparison;
+        if (found == null) {
+            summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
+        } else if (corpus.kernels().compared()) {
+            json.add(
+                    "behaviourChanges",
+                    addChanges(found.changes(), run, policy, count(transitions, Result.COMPARED) > 0));
+            json.add("costChanges", Json.array(found.costs(), SearchReport::json));
+            describeCosts(summary, found.costs());
+            leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
+        }
+        if (triage.allKnown() && found != null) {
+            summary.add(test(transitions));
+        }
+        String extent = rows.stream()
+                .filter(row -> row.run() > 0)
+                .map(row -> Phrases.count(row.run(), row.strategy().unit()))
+                .collect(Collectors.joining(", "));
+        Supplier<JsonObject> matrix = () -> Matrix.of(
+                Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
+        summary.searched(
+                new KernelResult.Searched(extent, json, matrix), corpus.total().statistics());
+    }
+
+    /** A kernel on which most programs end early has not been tested. */
+    private TestResult test(List<Transition> transitions) {
+        Statistics counts = corpus.total().statistics();
+        long programs = transitions.size() + counts.get("programs");
+        long abandoned = count(transitions, Result.ABANDONED)
+                + counts.group("abandoned ").values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
+        long tests = rows.stream().mapToLong(Row::run).sum();
+        boolean enough = tests >= MIN_TESTS
+                || tests > 0 && rows.stream().allMatch(row -> row.strategy() == Strategy.Name.REPLAY);
+        String text = tests + " tests judged, " + abandoned + " of " + programs + " programs abandoned";
+        return enough && 2 * abandoned <= programs
+                ? TestResult.of("search", Verdict.PASS, text)
+                : TestResult.of("search", Verdict.INCONCLUSIVE, "only " + text);
+    }
+
+    private void describeStrategies(KernelSummary summary) {
+        String format = "%-15s %9s %-17s %12s %10s";
+        summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
+        for (Row row : rows) {
+            // A complete search has made all calls that the executor can.
+            long possible = depth > 0 && comparison != null ? row.run() : row.possible();
+            summary.line(
+                    Topic.TESTED,
+                    format.formatted(
+                            row.strategy(),
+                            number(row.run()),
+                            row.strategy().unit() + "s",
+                            possible == 0 ? "-" : number(possible),
+                            number(row.cost())));
+            row.leftOut().forEach((what, count) -> leftOut(summary, count, what));
+        }
+    }
+
+    private void describeTransitions(KernelSummary summary, List<Transition> transitions) {
+        Set<StartState> used =
+                transitions.stream().map(one -> one.from().start()).collect(Collectors.toSet());
+        summary.line(
+                Topic.TESTED,
+                Phrases.count(
+                                transitions.stream()
+                                        .map(Transition::from)
+                                        .distinct()
+                                        .count(),
+                                "state")
+                        + " from " + Phrases.count(used.size(), "start state")
+                        + (depth > 0 && comparison != null ? "; every call, to depth " + depth : ""));
+        leftOut(
+                summary,
+                starts.stream().filter(start -> !used.contains(start)).count(),
+                "of the " + starts.size() + " covering start states");
+        if (corpus.kernels().directed()) {
+            List<Transition> hits =
+                    transitions.stream().filter(Transition::ranPatch).toList();
+            Set<Trace.Branch> branches = corpus.total().branches();
+            long ran =
+                    branches.stream().map(Trace.Branch::instruction).distinct().count();
+            summary.line(
+                    Topic.TESTED,
+                    Phrases.count(hits.size(), "transition") + " ran the patch, on "
+                            + Phrases.count(paths(hits.stream()), "path") + "; "
+                            + number(count(transitions, Result.COMPARED)) + " compared in full");
+            leftOut(
+                    summary,
+                    paths(hits.stream()) - paths(hits.stream().filter(one -> one.result() == Result.COMPARED)),
+                    "paths that were not compared with the base");
+            summary.detail(
+                    Topic.SEARCHED,
+                    branches.size() - ran + " of the " + ran + " changed branches that ran went both ways");
+        }
+        if (depth > 0) {
+            summary.line(
+                    Topic.LEFT_OUT,
+                    "races" + (depth > 1 ? "; before the last call, all but those that build states" : ""));
+        }
+        leftOut(summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
+        leftOut(summary, count(transitions, Result.ABANDONED), "transitions that ended early");
+        leftOut(
+                summary,
+                transitions.stream()
+                        .filter(one -> one.program().uses(Arg.UNCHECKED))
+                        .count(),
+                "transitions whose reads only the base can judge");
+        long hidden = count(transitions, Result.FAILED_PRIVATELY);
+        long failed = hidden + count(transitions, Result.FAILED);
+        if (failed > 0) {
+            String whose = !triage.allKnown()
+                    ? "the failures above"
+                    : corpus.kernels().compared() ? "bugs of the base" : "known bugs";
+            summary.line(
+                    triage.allKnown() ? Topic.KNOWN : Topic.FAILED,
+                    whose + " ended " + Phrases.count(failed, "transition")
+                            + (hidden == 0 ? "" : ", " + hidden + " kept private"));
+        }
+    }
+
+    private static long paths(Stream<Transition> hits) {
+        return hits.map(one -> one.reach().path()).distinct().count();
+    }
+
+    /** The values of start states that the budget has not reached, and those that the kernel has never shown. */
+    private void describeValues(KernelSummary summary, List<Transition> transitions) {
+        Set<Dimension.Value> unused =
+                starts.stream().flatMap(start -> start.values().stream()).collect(Collectors.toSet());
+        Set<Dimension.Value> claimed = new HashSet<>();
+        Set<Dimension.Value> confirmed = new HashSet<>();
+        for (Transition one : transitions) {
+            StartState start = one.from().start();
+            start.values().forEach(unused::remove);
+            if (one.after().depth() == 0 && !one.pages().isEmpty()) {
+                claimed.addAll(start.values());
+                confirmed.addAll(start.confirmedBy(one.pages()));
+            }
+        }
+        claimed.removeAll(confirmed);
+        if (!unused.isEmpty() && comparison != null && !transitions.isEmpty()) {
+            summary.line(Topic.SKIPPED, names(unused) + ": not reached within the budget");
+        }
+        if (!claimed.isEmpty()) {
+            summary.detail(Topic.SKIPPED, names(claimed) + ": did not arise in the start states that were observed");
+        }
+    }
+
+    private static String names(Set<Dimension.Value> values) {
+        return Dimension.VALUES.stream()
+                .filter(values::contains)
+                .map(Object::toString)
+                .collect(Collectors.joining(", "));
+    }
+
+    private void describeCounts(KernelSummary summary) {
+        Statistics counts = corpus.total().statistics();
+
+        Stream.of(
+                        Statistics.CHECKED_FOR_LEAKS,
+                        Statistics.CHECKED_FOR_REGRESSIONS,
+                        Statistics.OVERLAPPED,
+                        Statistics.PREEMPTED_TWICE,
+                        Statistics.ON_TWO_CPUS,
+                        Statistics.RACES_COMPARED)
+                .forEach(name -> summary.detail(Topic.SEARCHED, number(counts.get(name)) + " " + name));
+        leftOut(summary, counts.get(Statistics.RACES_UNDECIDED), Statistics.RACES_UNDECIDED);
+        if (depth == 0
+                && comparison != null
+                && counts.get(Statistics.ON_TWO_CPUS) == 0
+                && corpus.kernels().features().has(Feature.TWO_CPUS)) {
+            summary.line(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
+        }
+    }
+
+    private JsonArray addChanges(List<Change> changes, KernelRun run, Policy policy, boolean compared) {
+        List<TestResult> tests = new ArrayList<>();
+        JsonArray json = new JsonArray();
+        for (Change change : changes) {
+            Finding cex = change.counterexample();
+            if (run.summary().isNewChange(KernelFailures.name(cex), change.signature())) {
+                String culprit = change.inRace() ? "" : policy.culprit.apply(change);
+                TestResult test = TestResult.of(
+                                KernelFailures.name(cex), policy.strict ? Verdict.FAIL : Verdict.PASS, headline(change))
+                        .withSignature(change.signature())
+                        .withDetail(String.join("\n", details(change, culprit)));
+                Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
+                tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
+                json.add(json(change, culprit, file));
+            }
+        }
+        if (compared || !tests.isEmpty()) {
+            run.summary().compared(tests, policy.strict);
+        } else if (policy.strict) {
+            run.summary()
+                    .add(TestResult.of("comparison", Verdict.INCONCLUSIVE, "no transition was compared with the base"));
+        }
+        return json;
+    }
+
+    /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
+    private static void describeCosts(KernelSummary summary, List<CostChange> all) {
+        for (Topic topic : List.of(Topic.COSTLIER, Topic.CHEAPER)) {
+            List<CostChange> costs = all.stream()
+                    .filter(cost -> cost.costsMore() == (topic == Topic.COSTLIER))
+                    .toList();
+            if (!costs.isEmpty()) {
+                summary.line(
+                        topic,
+                        Phrases.first(
+                                COSTS_SHOWN,
+                                costs.stream().map(SearchReport::briefly).toList()));
+            }
+            costs.forEach(cost -> summary.detail(
+                    topic,
+                    briefly(cost) + " in " + Phrases.count(cost.transitions(), "transition") + "; most "
+                            + after(cost.example().after())));
+        }
+    }
+
+    private static String briefly(CostChange cost) {
+        return cost.type().text() + " ("
+                + Phrases.count(cost.now(), cost.metric().unit()) + ", was " + number(cost.was()) + ")";
+    }
+
+    private static String headline(Change change) {
+        List<Call> calls = change.program().calls();
+        return change.inRace()
+                ? "when " + calls.get(calls.size() - 1).type().text() + " interrupts "
+                        + calls.get(calls.size() - 2).type().text() + " " + after(change.state()) + ", "
+                        + change.difference() + "; no preemption of the base has that result"
+                : after(change.state()) + ", " + change.difference() + "; "
+                        + Phrases.count(change.transitions().size(), "transition");
+    }
+
+    /** Such as {@code after mlock, mremap in state folio=pmd}. */
+    private static String after(State state) {
+        String calls = state.moves().stream().map(move -> move.type().text()).collect(Collectors.joining(", "));
+        return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
+    }
+
+    private static List<String> details(Change change, String culprit) {
+        List<String> lines = new ArrayList<>(
+                change.program().toString().lines().map(line -> "    " + line).toList());
+        if (!change.others().isEmpty()) {
+            lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
+        }
+        if (!culprit.isEmpty()) {
+            lines.addAll(Wrap.words("  caused by patch ", Output.oneLine(culprit)));
+        }
+        return lines;
+    }
+
+    private static void leftOut(KernelSummary summary, long count, String what) {
+        if (count > 0) {
+            summary.detail(Topic.LEFT_OUT, number(count) + " " + what);
+        }
+    }
+
+    private static long count(List<Transition> transitions, Result result) {
+        return transitions.stream().filter(one -> one.result() == result).count();
+    }
+
+    private static String number(long value) {
+        return String.format(Locale.ROOT, "%,d", value);
+    }
+
+    private static JsonObject json(Row row) {
+        return Json.object(
+                "name", row.strategy().toString(), "run", row.run(), "possible", row.possible(), "steps", row.cost());
+    }
+
+    private static JsonObject json(Change change, String culprit, Path file) {
+        return Json.object(
+                "signature", change.signature(),
+                "category", Output.lower(change.difference().observable().category()),
+                "observable", change.difference().observable().toString(),
+                "now", change.difference().now(),
+                "was", change.difference().was(),
+                "also", Json.strings(change.others()),
+                "transitions", change.transitions().size(),
+                "ranPatch", change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch),
+                "patch", culprit,
+                "counterexample", String.valueOf(file.getFileName()),
+                "program", json(change.program()));
+    }
+
+    private static JsonObject json(CostChange cost) {
+        return Json.object(
+                "call", cost.type().text(),
+                "metric", Output.lower(cost.metric()),
+                "now", cost.now(),
+                "was", cost.was(),
+                "transitions", cost.transitions(),
+                "program", json(cost.example().program()));
+    }
+
+    private static JsonArray json(Program program) {
+        return Json.strings(program.toString().lines().toList());
+    }
+}

@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.Engine;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Scheduler;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Subject;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.text.Phrases;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Watches a search: it takes each failure to the judge, saves it at once, shows the progress, and says when to end. */
+final class Triage implements Scheduler.Listener {
+    private final KernelRun run;
+    private final RunContext context;
+    private final boolean failFast;
+    private final Predicate<BitSet> incomplete;
+    private final InterimFiles files;
+    private final Bugs bugs;
+    private final Map<Finding, Strategy.Name> foundBy = new HashMap<>();
+    private final Map<String, Finding> ofBase = new LinkedHashMap<>();
+    private LongSupplier reused = () -> 0;
+    private long lastReused;
+    private long start;
+    private boolean failed;
+
+    Triage(KernelRun run, boolean failFast, Predicate<BitSet> incomplete) {
+        this.run = run;
+        this.context = run.context();
+        this.failFast = failFast;
+        this.incomplete = incomplete;
+        this.files = new InterimFiles(run.failures());
+        this.bugs = new Bugs(run.judge(), files);
+    }
+
+    /** Runs the search, and reports its bugs even if QEMU fails. {@code saved} counts the steps that a journal had. */
+    void run(Scheduler scheduler, Engine engine, Budget budget, LongSupplier saved) {
+        reused = saved;
+        start = System.nanoTime();
+        boolean whole = false;
+        try {
+            scheduler.run(engine, budget, this);
+            whole = true;
+        } finally {
+            bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
+            files.end(whole).forEach(run.summary()::unshrunk);
+        }
+    }
+
+    @Override
+    public long take(Strategy.Name strategy, JobResult result) {
+        long before = run.cost();
+        for (JobResult.Failed failure : result.failures()) {
+            if (failure.ours().isEmpty()) {
+                Stream.ofNullable(failure.theirs()).forEach(this::failsOnBase);
+            } else if (!endedEarly() && !isRepeat(failure)) {
+                bugs.add(failure.earlier(), failure.program(), failure.ours());
+                bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
+                failed = bugs.all().stream()
+                        .anyMatch(bug -> bug.isNew()
+                                && !context.baseline().accepts(bug.signature().toString()));
+            }
+        }
+        run.releaseVms();
+        return Subject.steps(run.cost() - before);
+    }
+
+    /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */
+    private boolean isRepeat(JobResult.Failed failure) {
+        Finding ours = new Finding(failure.program(), failure.ours().get(0));
+        Finding theirs = failure.theirs();
+        boolean sameOnBase = theirs != null
+                && theirs.failure().sameAs(ours.failure())
+                && theirs.failure().call() == ours.failure().call()
+                && (theirs.failure().crashed() || !ours.failure().crashed());
+        // A known leak must not hide the next one in the list.
+        return (run.base() == null && failure.ours().size() == 1 || sameOnBase)
+                && bugs.all().stream()
+                        .anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
+    }
+
+    void failsOnBase(Finding finding) {
+        ofBase.putIfAbsent(finding.failure().title(), finding);
+    }
+
+    /** Failures of the base that the kernel under test has not shown on the same program; one for each title. */
+    List<Finding> ofBase() {
+        return List.copyOf(ofBase.values());
+    }
+
+    boolean allKnown() {
+        return bugs.all().stream().allMatch(Bug::known);
+    }
+
+    /** Whether a failure or an interrupt has ended the search. */
+    boolean endedEarly() {
+        return context.stop().requested() || failFast && failed;
+    }
+
+    @Override
+    public boolean requested() {
+        Duration time = context.budget().time();
+        return endedEarly() || time != null && elapsedMillis() >= time.toMillis();
+    }
+
+    /** The time of {@code --for} starts when the saved results are used up. */
+    private long elapsedMillis() {
+        if (reused.getAsLong() > lastReused) {
+            lastReused = reused.getAsLong();
+            start = System.nanoTime();
+        }
+        return Duration.ofNanos(System.nanoTime() - start).toMillis();
+    }
+
+    @Override
+    public boolean wantsMore(Corpus corpus) {
+        BitSet ran = (BitSet) corpus.coverage().clone();
+        ran.or(run.runner().coverage());
+        boolean more = !failed && (corpus.changesBehaviour() || incomplete.test(ran));
+        if (more) {
+            OverallProgress.stage(context, 0.5);
+            run.summary()
+                    .detail(
+                            Topic.BUDGET,
+                            "raised, for "
+                                    + (corpus.changesBehaviour()
+                                            ? "a difference from the base"
+                                            : "lines that had not run"));
+        }
+        return more;
+    }
+
+    @Override
+    public void progress(long spent, long budget) {
+        Duration time = context.budget().time();
+        String doing = "searching, " + Phrases.count(spent, "step") + (failed ? ", a failure is saved" : "");
+        context.progress().at(doing, time == null ? spent : elapsedMillis(), time == null ? budget : time.toMillis());
+    }
+}
