@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.compare;
 
+import java.util.function.BiFunction;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
@@ -107,10 +108,11 @@ public record Change(
      * one change only: that of its result or data if these differ, else that of its most widespread observable.
      *
      * @param transitions shortest first
+     * @param simplified gives a simpler transition in which the named observable differs too, or the same
      * @param lasting gives the differences of a transition that do not depend on timing. It is slow.
      */
     static List<Change> group(
-            Capabilities kernel, List<Transition> transitions, Function<Transition, List<Difference>> lasting) {
+            Capabilities kernel, List<Transition> transitions, BiFunction<Transition, String, Transition> simplified, Function<Transition, List<Difference>> lasting) {
         List<Transition> left = new ArrayList<>(transitions);
         Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
         Function<Transition, List<Difference>> differences = one -> confirmed.getOrDefault(one, one.differences());
@@ -132,7 +134,9 @@ public record Change(
                 }
             }
             if (!members.isEmpty()) {
-                changes.add(of(kernel, name, members, differences));
+                Transition simpler = simplified.apply(members.get(0), name);
+Transition example = has(confirmed.computeIfAbsent(simpler, lasting), name) ? simpler : members.get(0);
+changes.add(of(kernel, name, example, members, differences));
                 left.removeIf(one -> has(differences.apply(one), name));
             }
         }
@@ -143,10 +147,8 @@ public record Change(
 
     private static Change of(
             Capabilities kernel,
-            String name,
-            List<Transition> members,
+            String name, Transition example, List<Transition> members,
             Function<Transition, List<Difference>> differences) {
-        Transition example = members.get(0);
         Difference shown = differences.apply(example).stream()
                 .filter(one -> one.observable().name().equals(name))
                 .findFirst()
@@ -181,7 +183,7 @@ public record Change(
                 .name();
     }
 
-    private static boolean has(List<Difference> differences, String name) {
+    static boolean has(List<Difference> differences, String name) {
         return differences.stream().anyMatch(one -> one.observable().name().equals(name));
     }
 }

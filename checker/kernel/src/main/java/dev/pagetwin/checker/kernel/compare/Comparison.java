@@ -1,5 +1,12 @@
 package dev.pagetwin.checker.kernel.compare;
 
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
@@ -42,9 +49,10 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
         List<Transition> transitions = corpus.transitions();
         try (Runner tested = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
-            Pair pair = new Pair(kernel, tested, base);
+            Worker worker = new Worker(corpus.kernels(), stop);
+Pair pair = new Pair(kernel, corpus.valid(), tested, base);
             int[] timed = {0};
-            List<Change> changes = Change.group(kernel, transitions, one -> {
+            List<Change> changes = Change.group(kernel, transitions, (one, name) -> pair.simplified(one, name, worker), one -> {
                 List<Difference> lasting = stop.requested() ? List.of() : pair.lasting(one);
                 timed[0] += lasting.size() < one.differences().size() && !stop.requested() ? 1 : 0;
                 return lasting;
@@ -64,7 +72,19 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
         }
     }
 
-    private record Pair(Capabilities kernel, Runner tested, Runner base) {
+    private record Pair(Capabilities kernel, StartStates valid, Runner tested, Runner base) {
+/** The same calls from a start state with as many defaults as leave an observable different. */
+Transition simplified(Transition example, String name, Worker worker) {
+tested.close(); base.close();
+Transition best = example;
+for (Dimension.Value value : StartState.DEFAULT.values()) {
+StartState start = valid.vary(best.from().start(), List.of(value));
+if (start != null && start.toString().length() < best.from().start().toString().length()) {
+Visit.Plan plan = new Visit.Plan(new State(start, best.from().moves()), List.of(best.move()), Visit.Checks.COMPARE);
+for (JobResult.Made made : worker.run(new Visit.Tour(List.of(plan), Budget.JOB)).transitions()) {
+best = Change.has(made.transition().differences(), name) ? made.transition() : best; } } }
+return best; }
+
         List<Difference> lasting(Transition transition) {
             List<Difference> lasting = new ArrayList<>(transition.differences());
             for (int i = 0; i < DISTURBANCES.size() && !lasting.isEmpty(); i++) {

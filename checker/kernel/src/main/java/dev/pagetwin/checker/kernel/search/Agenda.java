@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.search.Corpus.Distance;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ public final class Agenda {
             this.entry = entry;
             sites.add(reach.differs() ? "differs" : entry.distance());
             sites.addAll(reach.sites());
+sites.add(List.of(entry.distance(), reach.path()));
         }
     }
 
@@ -104,12 +106,14 @@ public final class Agenda {
         }
     }
 
-    /** The least comes first. One rank counts like one turn, twice the cost, or twice the turns for its type of call. */
+    /** The least comes first. One rank counts like one turn, one more call, twice the cost, or twice the turns for its type of call. */
     private int priority(Item item) {
         Transition transition = item.entry.transition();
         return Short.MAX_VALUE * item.entry.distance().ordinal()
                 + item.entry.rank()
                 + item.turns
++ transition.from().depth()
++ (transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
                 + doublings(transition.steps() / 8)
                 + doublings(turnsByType[transition.move().type().ordinal()]);
     }

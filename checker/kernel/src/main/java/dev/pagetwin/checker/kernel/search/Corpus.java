@@ -48,7 +48,12 @@ public final class Corpus {
     private final Set<List<Object>> seen = new HashSet<>();
     private final Map<Distance, BitSet> code = new EnumMap<>(Distance.class);
     private final Map<Call, Distance> distances = new HashMap<>();
-    private boolean hit;
+    
+/** By the id of a value: how many calls that can reach the patch were made with it, and how many took each path. */
+private final int[] tries = new int[Dimension.VALUES.size()];
+
+private final Map<Integer, int[]> takenByPath = new HashMap<>();
+private boolean hit;
     private boolean changesBehaviour;
 
     /** A search that is {@code indexing} wants only the code that calls run. */
@@ -106,7 +111,10 @@ public final class Corpus {
         if (!differs) {
             distances.merge(one.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
-        hit |= one.ranPatch();
+        if (!one.idle() && distance(one.move()) != Distance.FAR) {
+int[] taken = distance == Distance.FAR ? new int[tries.length] : takenWith(one);
+for (Dimension.Value value : one.from().start().values()) { tries[value.id()]++; taken[value.id()]++; } }
+hit |= one.ranPatch();
         changesBehaviour |= differs && one.ranPatch();
         boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
         int rank = one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, newCode);
@@ -176,7 +184,15 @@ public final class Corpus {
         return distances.getOrDefault(move.kind(), Distance.FAR);
     }
 
-    public boolean made(State from, Move move) {
+    /** An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed 1. */
+public double keepsPath(Transition one, Dimension.Value other) {
+int[] taken = takenWith(one);
+int own = one.from().start().values().get(other.dimension()).id();
+return (taken[other.id()] + 0.5) / (tries[other.id()] * (taken[own] + 1.0) / (tries[own] + 1) + 0.5); }
+
+private int[] takenWith(Transition one) { return takenByPath.computeIfAbsent(one.reach().path(), any -> new int[tries.length]); }
+
+public boolean made(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
 

@@ -46,7 +46,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class BreadthFirst implements Strategy {
     /** How many states a job visits, and how many calls it plans in each: entering one costs as much as a few. */
-    private static final int STATES = 6, FEW_CALLS = 3, MANY_CALLS = 48;
+    private static final int STATES = 6, FEW_CALLS = 2, MANY_CALLS = 48;
 
     /** A slow call costs about as much as so many others, so it is offered that much less often. */
     private static final int SLOWDOWN = 16;
@@ -87,14 +87,7 @@ public final class BreadthFirst implements Strategy {
             Mechanism.WIDEN);
 
     /** Those that build an index. It needs the code of each call, and no read-back. */
-    public static final List<Mechanism> INDEX = List.of(
-            Mechanism.WIDEN,
-            Mechanism.WIDEN,
-            Mechanism.FOLLOW,
-            Mechanism.WIDEN,
-            Mechanism.VARY,
-            Mechanism.WIDEN,
-            Mechanism.FOLLOW);
+    public static final List<Mechanism> INDEX = List.of(Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.FOLLOW, Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.VARY);
 
     private final Corpus corpus;
     private final Capabilities kernel;
@@ -176,7 +169,7 @@ public final class BreadthFirst implements Strategy {
             case FOLLOW -> around(mechanism, 1, this::follow);
             case PURSUE -> around(mechanism, 1, this::pursue);
             case COMPARE ->
-                around(mechanism, FEW_CALLS, one -> List.of(new Plan(one.from(), List.of(one.move()), Checks.COMPARE)));
+                around(mechanism, STATES / 2, one -> List.of(new Plan(one.from(), List.of(one.move()), Checks.COMPARE)));
             case WIDEN -> widen();
             case EXHAUST -> exhaust();
             case CHECK_LEAKS -> List.of();
@@ -287,18 +280,36 @@ public final class BreadthFirst implements Strategy {
                 plan(after, Stream.concat(builders.stream().limit(STATES), any), Checks.READ_BACK));
     }
 
-    /** With the calls that reach the patch; with all, as long as a part of it has not been reached. */
+    /** With the calls that reach the patch; often with all, as long as a part of it has not been reached. */
     private List<Plan> widen() {
-        boolean all = !corpus.hit() || dice.oneIn(corpus.horizon() == Distance.FAR ? 2 : 8);
-        List<Plan> plans = new ArrayList<>();
-        while (plans.size() < (all ? 1 : STATES - 2) && !starts.isEmpty()) {
-            State state = new State(starts.get(widened++ % starts.size()));
-            Stream<Move> moves = all
-                    ? Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS))
-                    : Stream.concat(reaching(state, STATES), Stream.of(Move.IDLE));
-            plans.add(plan(state, moves, Checks.DIRECTED));
+        if (dice.oneIn(!corpus.kernels().directed() || corpus.entries().isEmpty() ? 1 : corpus.horizon() == Distance.FAR ? 2 : 10)) {
+            State state = new State(nextStart());
+            return List.of(plan(state, Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS)), Checks.DIRECTED));
         }
-        return plans;
+        return around(Mechanism.WIDEN, STATES, one -> List.of(again(one, towards(one, nextStart()))));
+    }
+
+    private StartState nextStart() {
+        return starts.get(widened++ % starts.size());
+    }
+
+    /** The state of a transition with the values of another start state, except those with which its path is seldom taken. */
+    private State towards(Transition one, StartState other) {
+        StartState start = one.from().start();
+        List<Value> taken = dice.shuffled(other.values());
+        taken.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(one, value));
+        List<Value> fixed = new ArrayList<>(start.values());
+        fixed.removeIf(value -> taken.contains(other.values().get(value.dimension())));
+        for (Value value : taken) {
+            fixed.add(value);
+            StartState varied = valid.vary(start, fixed);
+            if (varied == null) {
+                fixed.remove(value);
+            } else {
+                start = varied;
+            }
+        }
+        return new State(start, one.from().moves());
     }
 
     private List<Plan> exhaust() {

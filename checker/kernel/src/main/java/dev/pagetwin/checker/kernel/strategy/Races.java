@@ -88,9 +88,8 @@ public final class Races implements Strategy {
 
     @Override
     public @Nullable Job next() {
-        Job job = switch (turn++ % 6) {
-            case 1 -> leakChecks.poll();
-            case 3 -> comparisons.poll();
+        Job job = switch (turn++ % 7) { case 1, 4 -> leakChecks.poll();
+            case 2 -> comparisons.poll();
             case 5 -> rewards.poll();
             default -> null;
         };
@@ -120,7 +119,7 @@ public final class Races implements Strategy {
                 move -> move.has(CallRow.Flag.DESTRUCTIVE)
                         || !CallTable.row(move.type()).family().isEmpty(),
                 move -> true);
-        List<Move> chosen = new ArrayList<>(List.of(dice.oneIn(2) ? one.move() : Move.IDLE));
+        List<Move> chosen = new ArrayList<>(List.of(dice.oneIn(3) ? Move.IDLE : one.move()));
         for (Predicate<Move> wanted : classes) {
             List<Move> some = moves.stream().filter(wanted).toList();
             List<CallType> types = some.stream().map(Move::type).distinct().toList();
@@ -222,7 +221,9 @@ public final class Races implements Strategy {
     @Override
     public void learn(Job job, JobResult result) {
         for (; read < corpus.entries().size(); read++) {
-            corpus.entries().get(read).transition().reach().sites().forEach(site -> seen.add(List.of(site)));
+            Reach reach = corpus.entries().get(read).transition().reach();
+seen.add(List.of(reach.context(), 1));
+reach.sites().forEach(site -> seen.add(List.of(site)));
         }
         if (job instanceof Sample sample) {
             ran.or(corpus.ranByCalls());

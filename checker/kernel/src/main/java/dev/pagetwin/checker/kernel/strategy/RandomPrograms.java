@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import java.util.stream.IntStream;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -50,7 +51,7 @@ public final class RandomPrograms implements Strategy {
     private final Agenda states;
     private final BitSet ran = new BitSet();
     private final Set<CallType> reaching = EnumSet.noneOf(CallType.class);
-    private final Deque<Visit.Plan> leads = new ArrayDeque<>();
+    private final Deque<State> leads = new ArrayDeque<>();
     private int batches;
 
     public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
@@ -71,7 +72,7 @@ public final class RandomPrograms implements Strategy {
     @Override
     public @Nullable Job next() {
         if (!leads.isEmpty()) {
-            return new Visit.Tour(List.of(leads.remove()), Budget.JOB);
+            return join(leads.remove());
         }
         List<State> from = new ArrayList<>();
         Set<CallType> favoured = new TreeSet<>();
@@ -90,7 +91,14 @@ public final class RandomPrograms implements Strategy {
         return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
     }
 
-    /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
+    /** Most of the earlier calls do not matter, so the lead is first made after only the last few. */
+private static Job join(State lead) {
+List<Move> earlier = lead.before().moves();
+return new Visit.Tour(IntStream.of(1, 4, earlier.size()).map(count -> Math.max(0, earlier.size() - count)).distinct()
+.mapToObj(first -> new State(lead.start(), earlier.subList(first, earlier.size())))
+.map(state -> new Visit.Plan(state, List.of(lead.last()), Visit.Checks.DIRECTED)).toList(), Budget.JOB); }
+
+/** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
     record Batch(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
         private record Start(State state, int calls) {}
 
@@ -166,7 +174,7 @@ public final class RandomPrograms implements Strategy {
             boolean hit =
                     !lead.code().within(corpus.kernels().patch().changed()).isEmpty();
             if (lead.code().addTo(ran) | (hit && reaching.add(move.type()))) {
-                leads.add(new Visit.Plan(lead.after().before(), List.of(move), Visit.Checks.DIRECTED));
+                leads.add(lead.after());
             }
         }
     }
