@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.state.Dimension;
+import java.util.stream.Stream;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.search.Corpus.Distance;
 import dev.pagetwin.spec.syscall.CallType;
@@ -50,7 +52,9 @@ sites.add(List.of(entry.distance(), reach.path()));
     }
 
     /** Null if no entry is due. */
-    public @Nullable Turn next() {
+    public @Nullable Turn next() { return next(any -> true); }
+
+private @Nullable Turn next(Predicate<Transition> fits) {
         update();
         Distance horizon = corpus.horizon();
         List<Item> from = turns++ % 2 == 0
@@ -62,8 +66,7 @@ sites.add(List.of(entry.distance(), reach.path()));
                         .map(Map.Entry::getValue)
                         .orElse(items);
         Item best = from.stream()
-                .filter(item -> item.entry.distance().compareTo(horizon) <= 0)
-                .min(Comparator.comparingInt(this::priority))
+                .filter(item -> item.entry.distance().compareTo(horizon) <= 0 && fits.test(item.entry.transition())) .min(Comparator.comparingInt(this::priority))
                 .orElse(null);
         if (best == null) {
             return null;
@@ -86,7 +89,15 @@ sites.add(List.of(entry.distance(), reach.path()));
         return some;
     }
 
-    /** How many entries have had no turn, of those that are worth one. */
+    /** The same, of those that have the value of the first in one dimension. */
+public List<Transition> nextAlike(int count, String dimension) {
+List<Transition> some = next(1);
+for (int i = 1; i < count && !some.isEmpty(); i++) {
+Dimension.Value value = some.get(0).from().start().get(dimension);
+Stream.ofNullable(next(one -> one.from().start().values().contains(value))).forEach(turn -> some.add(turn.transition)); }
+return some; }
+
+/** How many entries have had no turn, of those that are worth one. */
     public long waiting() {
         update();
         Distance horizon = corpus.horizon();
@@ -113,7 +124,8 @@ sites.add(List.of(entry.distance(), reach.path()));
                 + item.entry.rank()
                 + item.turns
 + transition.from().depth()
-+ (transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
++ (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
+- (transition.reach().differs() ? 2 : 0)
                 + doublings(transition.steps() / 8)
                 + doublings(turnsByType[transition.move().type().ordinal()]);
     }

@@ -53,6 +53,8 @@ public final class Corpus {
 private final int[] tries = new int[Dimension.VALUES.size()];
 
 private final Map<Integer, int[]> takenByPath = new HashMap<>();
+private final BitSet inChangedFunctions = new BitSet();
+private boolean entered;
 private boolean hit;
     private boolean changesBehaviour;
 
@@ -115,9 +117,10 @@ private boolean hit;
 int[] taken = distance == Distance.FAR ? new int[tries.length] : takenWith(one);
 for (Dimension.Value value : one.from().start().values()) { tries[value.id()]++; taken[value.id()]++; } }
 hit |= one.ranPatch();
+entered |= one.ranPatch() || one.reach().context() != 0;
         changesBehaviour |= differs && one.ranPatch();
         boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
-        int rank = one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, newCode);
+        int rank = one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, ran, newCode);
         if (rank >= 0) {
             // Any difference in the many calls that an idle transition stands for gives it a new path.
             entries.add(new Entry(one, distance, rank + (one.idle() ? 2 : 0)));
@@ -125,7 +128,7 @@ hit |= one.ranPatch();
     }
 
     /** The position of the first thing that is new about a transition, or -1. */
-    private int rank(Transition one, boolean newCode) {
+    private int rank(Transition one, Code ran, boolean newCode) {
         Reach reach = one.reach();
         List<Object> path =
                 List.of(reach.path(), reach.differs(), one.idle(), one.move().injected());
@@ -142,11 +145,10 @@ hit |= one.ranPatch();
             newValueForType |= isNew(path, value, kind.type());
         }
         return List.of(
-                        isNew(path) | newDifference,
-                        isNew(path, kind.type()) | isNew(path, reach.context()),
+                        isNew(path) | newDifference | (newCode && ran.within(kernels.patch().functions()).addTo(inChangedFunctions)),
+isNew(path, kind.type()), isNew(path, reach.context()),
                         newCode | isNew(path, kind) | newValue,
-                        isNew(path, reach.context(), kind.type()),
-                        newValueForType)
+                        isNew(path, reach.context(), kind.type()) | newValueForType)
                 .indexOf(true);
     }
 
@@ -167,7 +169,7 @@ hit |= one.ranPatch();
         BitSet ran = total.coverage();
         int[] functions = kernels.patch().functions().bounds();
         int[] changed = kernels.patch().changed().bounds();
-        if (!hit
+        if (!entered
                 || IntStream.range(0, functions.length / 2)
                         .anyMatch(i ->
                                 ran.get(functions[2 * i], functions[2 * i + 1]).isEmpty())) {

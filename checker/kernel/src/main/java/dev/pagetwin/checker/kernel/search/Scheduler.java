@@ -78,7 +78,9 @@ public final class Scheduler {
     private void runUntil(long limit, Engine engine, Listener listener) {
         while (spent < limit && !listener.requested()) {
             listener.progress(spent, limit);
-            for (Running next; running.size() < Budget.window(spent) && (next = plan()) != null; ) {
+            // Towards the end it plans only what will still run.
+long window = Math.min(Budget.window(spent), 1 + (limit - spent) / Budget.JOB / 2);
+for (Running next; running.size() < window && (next = plan()) != null; ) {
                 running.add(next);
                 engine.submit(next.job);
             }

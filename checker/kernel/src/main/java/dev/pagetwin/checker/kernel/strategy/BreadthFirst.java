@@ -150,8 +150,9 @@ public final class BreadthFirst implements Strategy {
     public @Nullable Job next() {
         for (int i = 0; i < mechanisms.size(); i++) {
             Mechanism mechanism = mechanisms.get(turn++ % mechanisms.size());
-            Job job = mechanism == Mechanism.CHECK_LEAKS
-                    ? LeakCheck.of(agenda(mechanism).next(2 * STATES), kernel)
+            // The first use of each swap device looks like a leak, which takes further runs to refute.
+Job job = mechanism == Mechanism.CHECK_LEAKS
+                    ? LeakCheck.of(agenda(mechanism).nextAlike(2 * STATES, "swap"), kernel)
                     : tour(plans(mechanism));
             if (job != null) {
                 return job;
@@ -243,9 +244,11 @@ public final class BreadthFirst implements Strategy {
                 .toList();
     }
 
-    /** The same call in another state, and a few more that may reach the patch there. */
+    /** The same call in another state, at times by the other process, and a few more that may reach the patch there. */
     private Plan again(Transition one, State state) {
-        return plan(state, Stream.concat(Stream.of(one.move()), reaching(state, FEW_CALLS)), Checks.DIRECTED);
+        Move byOther = one.move().with(Arg.MM, one.call().mm() == 0 ? 1 : 0);
+Move move = dice.oneIn(3) && alphabet(state).all().contains(byOther) ? byOther : one.move();
+return plan(state, Stream.concat(Stream.of(move, one.move()), reaching(state, FEW_CALLS)), Checks.DIRECTED);
     }
 
     private List<Plan> follow(Transition one) {
@@ -328,7 +331,7 @@ public final class BreadthFirst implements Strategy {
 
     /** If no call runs the patch, it may have changed what they all work on, so all are read back. */
     private Plan plan(State state, Stream<Move> moves, Checks wanted) {
-        boolean undirected = !corpus.kernels().directed() || !corpus.hit() && dice.oneIn(4);
+        boolean undirected = !corpus.kernels().directed() || corpus.horizon() == Distance.FAR && !corpus.hit() && dice.oneIn(4);
         return new Plan(
                 state,
                 moves.distinct().filter(move -> !corpus.made(state, move)).toList(),

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import java.util.Objects;
+import dev.pagetwin.checker.kernel.state.Dimension;
 import java.util.stream.IntStream;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
@@ -83,7 +85,10 @@ public final class RandomPrograms implements Strategy {
         while (from.size() < PROGRAMS) {
             from.add(new State(dice.of(starts)));
         }
-        // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
+        // The first use of each swap device looks like a leak, which takes further runs to refute.
+List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
+from.replaceAll(state -> new State(Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
+// Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         int cpus = corpus.indexing()
                 ? 1
