@@ -3,9 +3,10 @@ package dev.pagetwin.checker.kernel.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.explore.Root;
 import dev.pagetwin.checker.kernel.vm.SnapshotTest;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Traces;
@@ -194,22 +195,22 @@ class CallEffectsTest {
         }));
     }
 
-    private static Program swappedOut(String version, String name) {
-        Root root = Root.all(features(version)).get(Root.names().indexOf(name));
-        return then(root.program(), "madvise.pageout len=4");
+    private static Program swappedOut(String version, String state) {
+        AddressSpace space = AddressSpace.of(features(version), State.parse(state));
+        return then(space.program(), "madvise.pageout len=4");
     }
 
     @ParameterizedTest
     @MethodSource("versions")
-    void onePageOfARootIsIncompressible(String version) {
-        pass(version, then(swappedOut(version, "anon"), "read len=4"));
+    void onePageOfAStartStateIsIncompressible(String version) {
+        pass(version, then(swappedOut(version, "contents=incompressible"), "read len=4"));
         assertThat(read(version, "/sys/block/zram0/mm_stat"))
                 .as("huge_pages_since")
                 .endsWith(" 1");
         if (features(version).has(Feature.ZSWAP)) {
             // memory.stat can be two seconds behind.
             String second = "sleep wait=1000000";
-            Program program = then(swappedOut(version, "anon-zswap"), second, second, second);
+            Program program = then(swappedOut(version, "contents=incompressible,zswap=on"), second, second, second);
             assertThat(evidence(version, program).lines().filter(line -> line.startsWith("zswap")))
                     .contains("zswapped 16384", "zswap_incomp 4096");
         }

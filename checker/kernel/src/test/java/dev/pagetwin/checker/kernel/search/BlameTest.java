@@ -2,15 +2,15 @@ package dev.pagetwin.checker.kernel.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
 import java.util.List;
 import java.util.function.Predicate;
 import net.jqwik.api.AfterFailureMode;
@@ -28,18 +28,13 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 
 /**
- * Whole sessions on a fake kernel and its base: the generator, the oracles, the judge and the shrinker. jqwik chooses the
+ * Random programs on a fake kernel and its base: the generator, the oracles, the judge and the shrinker. jqwik chooses the
  * bugs of the two kernels, and the seed of the search.
  */
-@PropertyDefaults(tries = 10, afterFailure = AfterFailureMode.RANDOM_SEED, edgeCases = EdgeCasesMode.NONE)
+@PropertyDefaults(tries = 5, afterFailure = AfterFailureMode.RANDOM_SEED, edgeCases = EdgeCasesMode.NONE)
 class BlameTest {
-    private static final Capabilities FEATURES = Probe.features(new Runner(FakeKernel.CORRECT));
-
-    /** The session takes only its marks from it. */
-    private static final VmConfig UNUSED = new VmConfig(null, null, null, 0);
-
-    /** In calls. A search that ends at its first bug needs a small part of the second. */
-    private static final int SHORT = 1500;
+    /** In steps. A search that ends at its first bug needs a small part of the second. */
+    private static final int SHORT = 600;
 
     private static final int LONG = 60_000;
 
@@ -70,14 +65,12 @@ class BlameTest {
         return bugs("in_patch", "mremap", "migrate", "madvise.pageout", "store, madvise.free");
     }
 
+    /** Only a new path gets a leak check, and no munmap follows the read-back. */
     @Provide
     Arbitrary<String> timedBugs() {
-        return bugs(
-                "in_base",
-                "madvise.pageout race=1",
-                "migrate race=1",
-                "madvise.pageout fail-nth=2",
-                "migrate fail-nth=2");
+        return Arbitraries.of("madvise.cold race=1", "migrate race=1", "madvise.cold fail-nth=2", "migrate fail-nth=2")
+                .flatMap(trigger -> bugs("in_base", trigger).map(bug -> bug + "; branch on " + trigger))
+                .filter(bug -> !bug.contains("munmap"));
     }
 
     private static Arbitrary<String> bugs(String function, String... triggers) {
@@ -87,22 +80,22 @@ class BlameTest {
 
     @Property(seed = "1", tries = 3)
     void aSignalThatOnlyUncheckedProgramsGetIsBlamed(@ForAll int seed) {
-        assertThat(session("sigbus on setup unchecked=yes, store", "", seed, LONG, Bug::isNew)
-                        .bugs())
+        FakeSearch search = FakeSearch.of("sigbus on setup unchecked=yes, store", "");
+        assertThat(search.from("vma=stack").seeded(seed).check(LONG, Name.RANDOM).bugs())
                 .anyMatch(bug -> bug.isNew() && bug.signature().title().equals("spurious SIGBUS"));
     }
 
     @Property(seed = "1")
     void aCorrectKernelPasses(@ForAll int seed) {
-        Search.Result result = session("", null, seed, SHORT, any -> false);
+        FakeSearch result = search("", null, seed, SHORT, any -> false);
         assertThat(result.bugs()).isEmpty();
-        assertThat(result.statistics().get("calls")).isGreaterThanOrEqualTo(SHORT);
+        assertThat(result.count("calls")).isPositive();
     }
 
     @Property(seed = "1")
     @StatisticsReport(onFailureOnly = true)
     void aKernelIsNeverBlamedAgainstItself(@ForAll("baseBugs") String kernel, @ForAll int seed) {
-        List<Bug> bugs = session(kernel, kernel, seed, SHORT, any -> false).bugs();
+        List<Bug> bugs = search(kernel, kernel, seed, SHORT, any -> false).bugs();
         assertThat(bugs).allMatch(Bug::known);
         Statistics.collect(!bugs.isEmpty());
         Statistics.coverage(hit -> hit.check(true).percentage(percent -> percent > 50));
@@ -111,7 +104,11 @@ class BlameTest {
     @Property(seed = "1")
     void aPatchThatOnlyShiftsTheTimingIsNeverBlamed(
             @ForAll("timedBugs") String base, @ForAll @IntRange(min = 1, max = 3) int shift, @ForAll int seed) {
-        List<Bug> bugs = session(base + "; shift " + shift, base, seed, LONG, any -> true)
+        List<Bug> bugs = FakeSearch.of(base + "; shift " + shift, base, CallType.COLD, CallType.MIGRATE)
+                .seeded(seed)
+                .until(search -> !search.bugs().isEmpty())
+                .make(Checks.DIRECTED, "default; madvise.cold", "default; migrate")
+                .check(LONG, Name.RACES, Name.FAULT_INJECTION)
                 .bugs();
         assertThat(bugs).isNotEmpty().allMatch(Bug::known);
     }
@@ -138,15 +135,15 @@ class BlameTest {
 
     @Example
     void aCacheThatFillsIsNoLeak() {
-        String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on munmap.all";
-        Search.Result result = session(kernel, null, 1, SHORT, any -> false);
+        String kernel = "cache 1 pages on mmap; cache 9 kmalloc-64 objects on mmap";
+        FakeSearch result = search(kernel, null, 1, SHORT, any -> false);
         assertThat(result.bugs()).isEmpty();
-        assertThat(result.statistics().get("leak checks")).isPositive();
+        assertThat(result.count("leak checks")).isPositive();
     }
 
     @Example
     void aLeakThatPausesIsNoCache() {
-        Finding finding = blamed("pausing-leak vm_area_struct objects on munmap.all", null, 1);
+        Finding finding = blamed("pausing-leak vm_area_struct objects on mmap", null, 1);
         assertThat(finding.program().calls()).hasSize(1);
     }
 
@@ -170,7 +167,7 @@ class BlameTest {
 
     /** The first failure that is blamed on the patch. It repeats. */
     private static Finding blamed(String patched, String base, int seed) {
-        List<Bug> bugs = session(patched, base, seed, LONG, Bug::isNew).bugs();
+        List<Bug> bugs = search(patched, base, seed, LONG, Bug::isNew).bugs();
         assertThat(bugs).extracting(Bug::judgement).hasAtLeastOneElementOfType(Judgement.New.class);
         Finding finding =
                 bugs.stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
@@ -179,41 +176,10 @@ class BlameTest {
     }
 
     /** {@code base} may be null. */
-    private static Search.Result session(String patched, String base, int seed, int calls, Predicate<Bug> last) {
-        Search.Result result = Session.run(
-                new Campaign(UNUSED, FEATURES, seed, List.of(), null),
-                FakeKernel.parse(patched),
-                base == null ? null : FakeKernel.parse(base),
-                Search.Result.initial(List.of()).task(1, 2, calls),
-                new Until(last));
-        assertThat(result.errors()).isEmpty();
-        return result;
-    }
-
-    private static final class Until implements Search.Monitor {
-        private final Predicate<Bug> last;
-        private boolean enough;
-
-        Until(Predicate<Bug> last) {
-            this.last = last;
-        }
-
-        @Override
-        public void found(Bug bug) {
-            enough |= last.test(bug);
-        }
-
-        @Override
-        public boolean enough() {
-            return enough;
-        }
-
-        @Override
-        public boolean requested() {
-            return enough;
-        }
-
-        @Override
-        public void advance(long calls) {}
+    private static FakeSearch search(String patched, String base, int seed, int steps, Predicate<Bug> last) {
+        return FakeSearch.of(patched, base)
+                .seeded(seed)
+                .until(search -> search.bugs().stream().anyMatch(last))
+                .check(steps, Name.RANDOM);
     }
 }

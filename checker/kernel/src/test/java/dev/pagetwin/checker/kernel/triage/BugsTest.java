@@ -5,14 +5,10 @@ import static dev.pagetwin.checker.kernel.triage.JudgeTest.judge;
 import static dev.pagetwin.checker.kernel.triage.JudgeTest.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class BugsTest implements Bugs.Listener {
@@ -36,7 +32,7 @@ class BugsTest implements Bugs.Listener {
     @Test
     void savesAndAnnouncesABugOnceAndCountsItsHits() {
         String patched = "lost-data on mlock, read";
-        Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this, List.of());
+        Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
         assertThat(bugs.add(List.of(), FORKS, runner(patched).check(FORKS).failures()))
                 .isNull();
         for (int hits = 1; hits <= 3; hits++) {
@@ -47,28 +43,9 @@ class BugsTest implements Bugs.Listener {
     }
 
     @Test
-    void aLeakIsSettledOnlyOnceItWasSeenAndIfTheBaselineHasItsWholeTitle() {
-        String kernel = "leak pins on mlock";
-        for (String listed : List.of("leaked pins", "leaked pins with mlock")) {
-            Judge judge = new Judge(
-                    runner(kernel),
-                    new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true),
-                    null,
-                    new BitSet(),
-                    List.of(Signature.parse(listed)),
-                    Stop.NEVER);
-            Bugs bugs = new Bugs(judge, this, List.of());
-            assertThat(bugs.settled("pins")).isFalse();
-            assertThat(bugs.add(finding(kernel, LOCKS)).known()).isTrue();
-            assertThat(bugs.settled("pins")).isEqualTo(listed.equals("leaked pins"));
-            assertThat(bugs.settled("pages")).isFalse();
-        }
-    }
-
-    @Test
     void discardsTheProgramOfAKnownBug() {
         String patched = "warning new_name on mlock";
-        Bugs bugs = new Bugs(judge(patched, "warning old_name on mlock", Stop.NEVER), this, List.of());
+        Bugs bugs = new Bugs(judge(patched, "warning old_name on mlock", Stop.NEVER), this);
         assertThat(bugs.add(finding(patched, LOCKS)).known()).isTrue();
         assertThat(saved).isEmpty();
     }
@@ -77,7 +54,7 @@ class BugsTest implements Bugs.Listener {
     void aKnownBugDoesNotAbsorbANewOneWithItsTitle() {
         String base = "lost-data on fork, read";
         String patched = base + "; lost-data on mlock, read";
-        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this, List.of());
+        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);
         List.of(FORKS, LOCKS, FORKS, LOCKS).forEach(program -> bugs.add(finding(patched, program)));
         assertThat(bugs.all()).extracting(Bug::isNew).containsExactly(false, true);
         assertThat(bugs.all()).extracting(Bug::count).containsExactly(2, 2);
@@ -87,27 +64,12 @@ class BugsTest implements Bugs.Listener {
     void reportsTheFirstGaugeThatTheBaseDoesNotLeak() {
         String base = "leak pages on mlock";
         String patched = base + "; leak pins on mlock; leak committed memory on mlock";
-        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this, List.of());
+        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);
         bugs.add(List.of(), LOCKS, runner(patched).check(LOCKS).failures());
         assertThat(bugs.all())
                 .filteredOn(Bug::isNew)
                 .extracting(bug -> bug.signature().title())
                 .containsExactly("leaked pins");
-    }
-
-    @Test
-    void goesOnFromTheBugsOfAnEarlierRound() {
-        String base = "warning f on fork";
-        String patched = base + "; warning f on mlock";
-        Bugs first = new Bugs(judge(patched, base, Stop.NEVER), this, List.of());
-        first.add(finding(patched, FORKS));
-        Bugs second = new Bugs(judge(patched, base, Stop.NEVER), this, first.all());
-        assertThat(second.hit()).isEmpty();
-        second.add(finding(patched, FORKS));
-        assertThat(second.hit()).extracting(Bug::count).containsExactly(1);
-
-        Bugs third = new Bugs(judge(patched, base, Stop.NEVER), this, first.all());
-        assertThat(third.add(finding(patched, LOCKS)).judgement()).isInstanceOf(Judgement.Unconfirmed.class);
     }
 
     @Test

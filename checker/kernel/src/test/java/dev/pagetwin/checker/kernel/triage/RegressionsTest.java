@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.triage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
@@ -17,9 +18,14 @@ class RegressionsTest {
     private static final Program PROGRAM = Program.parse(
             "setup pages=2 unchecked=yes; mmap len=2; mlock; fork child=B; madvise.cold; load; store va=1; munmap");
 
+    private static Finding regression(String patched, String base, Program program) {
+        return new Regressions(JudgeTest.runner(patched), JudgeTest.runner(base), FakeSearch.FEATURES, Stop.NEVER)
+                .in(List.of(), program);
+    }
+
     private static Judgement judgement(String patched, String base) {
         Judge judge = JudgeTest.judge(patched, base, Stop.NEVER);
-        Finding finding = judge.regression(List.of(), PROGRAM);
+        Finding finding = regression(patched, base, PROGRAM);
         return finding == null ? null : judge.judge(finding, true);
     }
 
@@ -55,19 +61,16 @@ class RegressionsTest {
     @Test
     void aLaterBugOfTheBaseNeitherHidesItNorIsShown() {
         String old = "panic f on munmap";
-        Finding found =
-                JudgeTest.judge("sigbus on store; " + old, old, Stop.NEVER).regression(List.of(), PROGRAM);
+        Finding found = regression("sigbus on store; " + old, old, PROGRAM);
         assertThat(found.program().toString()).contains("store").doesNotContain("munmap");
     }
 
     @Test
     void oneThatIsAcceptedHidesNoOtherWithItsTitle() {
-        Bugs bugs = new Bugs(
-                JudgeTest.judge("sigbus on fork, store; sigbus on munlock, store", "", Stop.NEVER),
-                new Bugs.Listener() {},
-                List.of());
+        String patched = "sigbus on fork, store; sigbus on munlock, store";
+        Bugs bugs = new Bugs(JudgeTest.judge(patched, "", Stop.NEVER), new Bugs.Listener() {});
         Stream.of(PROGRAM, PROGRAM, Program.parse("setup unchecked=yes; mmap; munlock; store"))
-                .forEach(bugs::addRegression);
+                .forEach(program -> bugs.add(regression(patched, "", program)));
         assertThat(bugs.all()).extracting(Bug::count).containsExactly(2, 1);
     }
 

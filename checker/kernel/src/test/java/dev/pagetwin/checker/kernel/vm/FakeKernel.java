@@ -89,6 +89,7 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
         return pattern.type() == call.type()
                 && pattern.type().args().stream().filter(pattern::has).allMatch(arg -> switch (arg) {
                     case RACE -> call.has(arg) && inWindow(call.get(Arg.DELAY));
+                    case RESUME -> inWindow(call.get(arg));
                     case FAIL_NTH -> call.get(arg) == pattern.get(arg) + shift;
                     default -> call.get(arg) == pattern.get(arg);
                 });

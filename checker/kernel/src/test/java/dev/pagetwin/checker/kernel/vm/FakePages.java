@@ -11,8 +11,13 @@ import java.util.stream.LongStream;
 final class FakePages {
     private static final long PRESENT = 1L << 63;
     private static final long SWAPPED = 1L << 62;
+    private static final long VALID_PAGE = 3;
+    private static final long CONTIGUOUS = 1L << 52;
+    private static final long THP = 1L << 22;
 
     private final long[][] entries;
+    private long descriptor;
+    private long flags;
 
     FakePages(Call setup) {
         entries = new long[Memory.PROCESSES][setup.get(Arg.PAGES)];
@@ -30,10 +35,26 @@ final class FakePages {
         }
     }
 
+    void strike(SeededBug.Effect effect) {
+        switch (effect) {
+            case SMALL_FOLIOS, LARGE_FOLIOS, CONTPTE -> {
+                descriptor = VALID_PAGE | (effect == SeededBug.Effect.CONTPTE ? CONTIGUOUS : 0);
+                flags = effect == SeededBug.Effect.SMALL_FOLIOS ? 0 : THP;
+            }
+            default -> {}
+        }
+    }
+
+    long[] descriptors(int pages) {
+        long[] all = new long[pages];
+        Arrays.fill(all, descriptor);
+        return all;
+    }
+
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
         return PageState.samples(call.va(), call.len()).stream()
-                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], 0, 0, 0, 0))
+                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0))
                 .toArray();
     }
 }

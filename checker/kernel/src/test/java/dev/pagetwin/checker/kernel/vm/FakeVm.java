@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.kernel.oracle.KernelFunction;
 import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
@@ -86,6 +87,14 @@ public final class FakeVm implements Vm {
         return (1 + type.ordinal()) * BLOCK_INSTRUCTIONS;
     }
 
+    /** One for each type of call, with its name. */
+    public static List<KernelFunction> functions() {
+        return Stream.of(CallType.values())
+                .map(type -> new KernelFunction(
+                        type.text(), firstInstruction(type), firstInstruction(type) + BLOCK_INSTRUCTIONS))
+                .toList();
+    }
+
     /** Runs a program from its start, and pauses before call {@code pause} unless that is {@link Protocol#NO_CALL}. */
     Answer answerRun(Program program, boolean profile, int pause) {
         Answer answer = newAnswer();
@@ -112,6 +121,7 @@ public final class FakeVm implements Vm {
                 answer.console.append(bug.effect() == Effect.WARNING ? warning(bug) : "");
                 seen = spoiled(seen, bug.effect());
                 monitor(answer, index, bug.effect());
+                pages.strike(bug.effect());
                 blocks += bug.effect() == Effect.KEPT_BLOCK ? 1 : 0;
                 boolean slow = bug.effect() == Effect.SLOW || bug.effect() == Effect.UNDISTURBED_SLOW && !sleeps;
                 instructions += slow ? bug.amount() : 0;
@@ -200,7 +210,7 @@ public final class FakeVm implements Vm {
         if (call.is(Arg.VIEW, "pages")) {
             int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
             answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
-            answer.send(Protocol.Message.PAGE_TABLES, index, new long[basePages]);
+            answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(basePages));
         } else if (call.is(Arg.VIEW, "system")) {
             StringBuilder text = new StringBuilder("\fvmstat\n");
             events.forEach((name, count) -> text.append(name + " " + count + "\n"));

@@ -64,6 +64,12 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         ORPHANED_TAGS,
         /** The file keeps a block. */
         KEPT_BLOCK,
+        /** From then on all pages have valid PTEs. This is no bug, nor are the next two. */
+        SMALL_FOLIOS,
+        /** The same, and they are in large folios. */
+        LARGE_FOLIOS,
+        /** The same, and their PTEs have the contiguous bit. */
+        CONTPTE,
         /** The type of the call has a marked branch, which is taken only then. This is no bug. */
         BRANCH
     }

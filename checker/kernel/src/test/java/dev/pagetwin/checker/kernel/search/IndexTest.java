@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.kernel.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.oracle.KernelFunction;
+import java.util.function.Predicate;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.search.Progress;
+
+public class IndexTest {
+    public static final Index INDEX = build();
+
+    private static Index build() {
+        Index.Builder builder = new Index.Builder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
+        FakeSearch.of("warning made_up on mlock", null)
+                .until(any -> false)
+                .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
+                .make(Checks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
+                .make(Checks.DIRECTED, "default; mlock", "tags=none; mlock")
+                .replaying(
+                        FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
+                        FakeSearch.input("plain", "setup; mmap; read"),
+                        FakeSearch.input("failing", "setup; mmap; mlock; read"))
+                .check(FakeSearch.AMPLE, Name.REPLAY)
+                .results
+                .forEach(result -> builder.take(Name.BREADTH_FIRST, result));
+        return builder.build(FakeSearch.STARTS);
+    }
+
+    private static Predicate<KernelFunction> named(String name) {
+        return function -> function.name().equals(name);
+    }
+
+    @Test
+    void aPathHasItsCheapestProgramAndAnInjectedFailureOnlyIfItNeedsOne() {
+        assertThat(INDEX.entering(named("madvise.cold"))).containsExactly(State.parse("default; fork; madvise.cold"));
+        assertThat(INDEX.entering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
+    }
+
+    @Test
+    void aFailureOfTheBaseIsKeptOnceAndIsNoSeed() {
+        assertThat(INDEX.failures()).extracting(one -> one.failure().title()).containsExactly("WARNING in made_up");
+        assertThat(INDEX.entering(named("mlock"))).isEmpty();
+    }
+
+    @Test
+    void aCounterexampleIsRedundantIfItPassesAndHasNoPathOfItsOwn() {
+        assertThat(INDEX.redundant(named("madvise.cold"))).containsExactly("plain");
+        assertThat(INDEX.redundant(named("mmap"))).hasSize(1).doesNotContain("failing");
+    }
+
+    @Test
+    void itsProgramsLeadASearchToThePatch() {
+        FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
+        List<State> seeds = INDEX.entering(named("madvise.cold"));
+        Strategy strategy = BreadthFirst.sampling(search.corpus, List.of(), seeds, new Dice(1), BreadthFirst.CHECK);
+        assertThat(search.run(Budget.of(Budget.JOB), List.of(strategy)).bugs()).anyMatch(Bug::isNew);
+    }
+}

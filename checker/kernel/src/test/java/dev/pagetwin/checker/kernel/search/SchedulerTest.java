@@ -1,0 +1,100 @@
+package dev.pagetwin.checker.kernel.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.CallType;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import java.util.stream.Stream;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import java.util.Collections;
+import org.junit.jupiter.params.provider.CsvSource;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+
+class SchedulerTest {
+    private static final long STEPS = 100 * Budget.JOB;
+
+    /** Never runs out of jobs. */
+    private record Endless(Name name) implements Strategy {
+        @Override
+        public Job next() {
+            return worker -> worker.count(Statistics.STEPS, Budget.JOB - Budget.JOB_OVERHEAD);
+        }
+
+        @Override
+        public long possible() {
+            return 0;
+        }
+    }
+
+    private record Surroundings(long triage, boolean more, boolean requested) implements Scheduler.Listener {
+        @Override
+        public long take(Name strategy, JobResult result) {
+            return triage;
+        }
+
+        @Override
+        public void progress(long spent, long budget) {}
+
+        @Override
+        public boolean wantsMore(Corpus corpus) {
+            return more;
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false, false, 100", "0, true, false, 200", "1, false, false, 50", "0, true, true, 0"})
+    void theBudgetCountsTriageAndIsExtendedOnlyOnRequest(long triage, boolean more, boolean stop, long jobs) {
+        FakeSearch search = FakeSearch.of("", null);
+        new Scheduler(search.corpus, List.of(new Endless(Name.RANDOM)))
+                .run(
+                        new Engine.Threads(search.corpus.kernels(), 1, Stop.NEVER),
+                        new Budget(STEPS, 2 * STEPS),
+                        new Surroundings(triage * Budget.JOB, more, stop));
+        assertThat(search.count(Statistics.STEPS)).isEqualTo(jobs * Budget.JOB);
+    }
+
+    @Test
+    void eachStrategyGetsItsShare() {
+        List<Strategy> all = Stream.of(Name.values()).<Strategy>map(Endless::new).toList();
+        assertThat(FakeSearch.of("", null).run(Budget.of(STEPS), all).rows())
+                .allMatch(row -> Math.abs(100 * row.cost() / STEPS - Budget.share(row.strategy())) <= 2);
+    }
+
+    @Test
+    void theBudgetBoundsAllStrategiesAndEachHasRun() {
+        FakeSearch search = FakeSearch.of("", "", CallType.COLD)
+                .replaying(FakeSearch.input("one", "setup; mmap; madvise.cold; read"))
+                .check(STEPS, Name.values());
+        long last = search.results.get(search.results.size() - 1).statistics().get(Statistics.STEPS);
+        assertThat(search.count(Statistics.STEPS)).isBetween(STEPS, STEPS + last - 1);
+        assertThat(search.rows()).allMatch(row -> row.run() > 0);
+        assertThat(search.bugs()).isEmpty();
+    }
+
+    @Test
+    void aHunkThatManyTransitionsRunDoesNotCrowdOutARareOne() {
+        FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
+        Dimension.VALUES.stream()
+                .map(value -> search.corpus.valid().vary(StartState.DEFAULT, List.of(value)))
+                .forEach(start -> search.make(Checks.DIRECTED, start + "; madvise.cold"));
+        search.make(Checks.DIRECTED, "default; mlock", "default; fork");
+        List<CallType> turns = new Agenda(search.corpus, Integer.MAX_VALUE, any -> true)
+                .next(100).stream().map(one -> one.move().type()).toList();
+        assertThat(turns).containsOnly(CallType.COLD, CallType.MLOCK);
+        assertThat(Collections.frequency(turns, CallType.MLOCK)).isBetween(20, 80);
+    }
+
+    @Test
+    void anyCallIsWorthWorkUntilEachChangedFunctionHasRun() {
+        FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
+        search.make(Checks.DIRECTED, "default; mlock");
+        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.FAR);
+        search.make(Checks.DIRECTED, "default; madvise.cold");
+        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.HIT);
+    }
+}

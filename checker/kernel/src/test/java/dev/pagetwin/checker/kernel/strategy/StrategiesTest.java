@@ -1,0 +1,141 @@
+package dev.pagetwin.checker.kernel.strategy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.spec.syscall.CallType;
+import java.io.IOException;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.pagetwin.checker.kernel.compare.Change;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import java.io.InputStream;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.search.Transition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.CsvSource;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+
+/** Each strategy alone, on fake kernels whose patch has changed MADV_COLD. */
+class StrategiesTest {
+    private static final String CHANGED = "default; madvise.cold";
+
+    private static FakeSearch search(String patched) {
+        return FakeSearch.of(patched, "", CallType.COLD);
+    }
+
+    private static Stream<String> paths(FakeSearch search) {
+        return search.corpus.transitions().stream()
+                .map(one -> one.from().moves().toString())
+                .distinct();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            BREADTH_FIRST   | lost-data on madvise.cold, madvise.pageout, read               | madvise.pageout
+            BREADTH_FIRST   | lost-data on mlock, fork, madvise.cold mm=B, read              | fork
+            BREADTH_FIRST   | lost-data on setup zswap=yes, madvise.cold, read               | zswap=yes
+            BREADTH_FIRST   | lost-data on madvise.cold, migrate, read                       | migrate
+            BREADTH_FIRST   | leak pages on madvise.cold                                     | madvise.cold
+            REPLAY          | lost-data on store data=77, madvise.cold, read                 | data=77
+            FAULT_INJECTION | warning made_up on madvise.cold fail-nth=3                     | fail-nth=3
+            FAULT_INJECTION | warning made_up on madvise.cold kill=yes                       | kill=yes
+            FAULT_INJECTION | leak pages on madvise.cold fail-nth=1                          | fail-nth=1
+            RACES           | warning made_up on madvise.cold race=1, mlock                  | race=
+            RACES           | warning made_up on mlock race=1, madvise.cold                  | race=
+            RACES           | warning made_up on stg tag=3 race=1, madvise.cold              | race=
+            RACES           | warning made_up on setup cpus=2, madvise.cold race=1           | cpus=2
+            RACES           | warning made_up on setup kmem=yes, stg                         | kmem=yes
+            RACES           | warning made_up on madvise.cold resume=1                       | resume=
+            RANDOM          | lost-data on madvise.cold, mremap, madvise.cold, read          | mremap
+            """)
+    void findsItsKindOfBug(Name strategy, String bug, String needed) {
+        FakeSearch search =
+                search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
+        if (strategy == Name.RACES || strategy == Name.FAULT_INJECTION) {
+            assertThat(search.make(Checks.DIRECTED, CHANGED).bugs()).isEmpty();
+        }
+        assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
+                .contains(needed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RACES, 'mlock race=1, madvise.cold'", "FAULT_INJECTION, madvise.cold fail-nth=3"})
+    void aNewPathIsCheckedForLeaks(Name strategy, String trigger) {
+        FakeSearch search = search("branch on " + trigger + "; leak pages on " + trigger)
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, strategy);
+        assertThat(search.blamed().failure().title()).isEqualTo("leaked pages");
+    }
+
+    @Test
+    void aRaceWithANewOutcomeIsComparedWithTheBase() {
+        String race = " on mlock race=1, madvise.cold";
+        FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
+                .until(one -> !one.corpus.total().changedRaces().isEmpty())
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, Name.RACES);
+        assertThat(search.comparison().changes()).singleElement().matches(Change::inRace);
+    }
+
+    @Test
+    void aTransitionWithANewPathIsComparedWithTheBase() {
+        FakeSearch search = search("branch on fork, madvise.cold; count made_up on fork, madvise.cold")
+                .until(one -> one.corpus.changesBehaviour())
+                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+        assertThat(search.comparison().changes()).hasSize(1);
+    }
+
+    @Test
+    void aConditionThatOnlyTheBaseHasTellsPathsApart() {
+        for (String base : List.of("", "branch on fork, madvise.cold")) {
+            FakeSearch search = FakeSearch.of("", base, CallType.COLD)
+                    .make(Checks.DIRECTED, CHANGED, "default; fork; madvise.cold");
+            assertThat(search.corpus.transitions().stream()
+                            .map(one -> one.reach().path())
+                            .distinct())
+                    .hasSize(base.isEmpty() ? 1 : 2);
+        }
+    }
+
+    @Test
+    void aRandomCallThatReachesThePatchJoinsTheCorpus() {
+        FakeSearch search = search("").until(one -> one.corpus.hit()).check(FakeSearch.AMPLE, Name.RANDOM);
+        assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
+    }
+
+    @Test
+    void aCompleteSearchGoesOnOnlyFromNewStatesThatHavePassed() {
+        String kernel = "warning made_up on mlock";
+        FakeSearch search = FakeSearch.of(kernel, kernel, CallType.MUNLOCK).explore(2);
+        assertThat(search.bugs()).singleElement().matches(Bug::known);
+        assertThat(paths(search))
+                .anyMatch(path -> path.contains("madvise.pageout"))
+                .anyMatch(path -> path.contains("vmsplice"))
+                .noneMatch(path -> path.matches(".*(store|willneed|mlock|,).*"));
+        assertThat(search.rows().get(0).leftOut().values()).containsOnly(0L);
+    }
+
+    @Test
+    void noStrategyRefersToAnother() throws IOException {
+        List<Class<?>> all =
+                List.of(BreadthFirst.class, Replay.class, FaultInjection.class, Races.class, RandomPrograms.class);
+        assertThat(all).hasSameSizeAs(Name.values());
+        for (Class<?> strategy : all) {
+            for (Class<?> member : strategy.getNestMembers()) {
+                try (InputStream file = member.getResourceAsStream("/" + path(member) + ".class")) {
+                    String constants = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1);
+                    assertThat(all)
+                            .filteredOn(other -> constants.contains(path(other)))
+                            .containsExactly(strategy);
+                }
+            }
+        }
+    }
+
+    private static String path(Class<?> type) {
+        return type.getName().replace('.', '/');
+    }
+}
