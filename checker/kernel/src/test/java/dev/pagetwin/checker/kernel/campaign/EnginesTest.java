@@ -66,9 +66,9 @@ class EnginesTest {
             CallType.COLD);
     private static final long STEPS = 4000;
     private static final List<Object> EXPECTED = search(threads(1), STEPS).result();
-    private static final List<Job> JOBS = Stream.of("fork", "mlock", "munmap")
-            .<Job>map(call -> new Visit.Tour(
-                    List.of(new Visit.Plan(State.parse("default"), List.of(Move.parse(call)), Checks.READ_BACK)), 1))
+    private static final List<Job> JOBS = Stream.of("default", "default; fork", "default; mlock")
+            .<Job>map(state -> new Visit.Tour(
+                    List.of(new Visit.Plan(State.parse(state), List.of(Move.IDLE), Checks.READ_BACK)), 1))
             .toList();
 
     @TempDir

@@ -121,16 +121,17 @@ class ComparisonTest {
             large-folios,  contpte,      LOST_CONTPTE,      true
             """)
     void eachCostIsReported(String patched, String base, Metric metric, boolean more) {
-        assertThat(search(patched + " on fork", base + " on fork", "fork", "mlock")
-                        .comparison()
-                        .costs())
+        FakeSearch search = FakeSearch.of(patched + " on fork", base + " on fork", CallType.FORK, CallType.MLOCK)
+                .make(Checks.COMPARE, "folio=contpte; fork", "folio=contpte; mlock");
+        assertThat(search.results.get(0).failures()).isEmpty();
+        assertThat(search.comparison().costs())
                 .extracting(CostChange::type, CostChange::metric, CostChange::costsMore)
                 .containsExactly(tuple(CallType.FORK, metric, more));
     }
 
     @Test
     void aPageThatIsNotMappedHasLostNoLargeFolio() {
-        assertThat(search("", "contpte on fork", "fork").comparison().costs()).isEmpty();
+        assertThat(search("", "large-folios on fork", "fork").comparison().costs()).isEmpty();
     }
 
     @Test

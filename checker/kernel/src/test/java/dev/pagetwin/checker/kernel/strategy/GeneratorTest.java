@@ -2,6 +2,8 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.calls.CallRow;
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
@@ -29,7 +31,7 @@ class GeneratorTest {
         StartStates valid = new StartStates(kernel);
         return Stream.generate(() -> valid.vary(dice.of(StartStatesTest.COVERING), List.of()))
                 // The specification is slow on large folios.
-                .filter(start -> start.is("folio!=pmd,two-blocks") || dice.oneIn(8))
+                .filter(start -> start.is("folio!=pmd,two-blocks") || dice.oneIn(3))
                 .limit(count)
                 .map(start -> AddressSpace.of(kernel, new State(start)).program())
                 .map(start -> Generator.after(start, 60, List.of(), kernel, dice));
@@ -45,9 +47,10 @@ class GeneratorTest {
     }
 
     @Test
-    void everyTypeOfCallIsReached() {
+    void everyTypeOfCallThatIsNotRareIsReached() {
         Set<CallType> missing = EnumSet.complementOf(EnumSet.of(CallType.SETUP, CallType.SLEEP, CallType.OBSERVE));
-        programs(KERNEL, 2, 800)
+        missing.removeIf(type -> CallTable.row(type).has(CallRow.Flag.RARE));
+        programs(KERNEL, 2, 5000)
                 .takeWhile(program -> !missing.isEmpty())
                 .forEach(program -> program.calls().forEach(call -> missing.remove(call.type())));
         assertThat(missing).isEmpty();

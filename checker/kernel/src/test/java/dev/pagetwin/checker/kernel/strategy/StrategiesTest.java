@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +36,7 @@ class StrategiesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             BREADTH_FIRST   | lost-data on madvise.cold, madvise.pageout, read               | madvise.pageout
-            BREADTH_FIRST   | lost-data on mlock, fork, madvise.cold mm=B, read              | fork
+            BREADTH_FIRST   | lost-data on fork, madvise.cold mm=B, read                     | fork
             BREADTH_FIRST   | lost-data on setup zswap=yes, madvise.cold, read               | zswap=yes
             BREADTH_FIRST   | lost-data on madvise.cold, migrate, read                       | migrate
             BREADTH_FIRST   | leak pages on madvise.cold                                     | madvise.cold
@@ -43,7 +44,7 @@ class StrategiesTest {
             FAULT_INJECTION | warning made_up on madvise.cold fail-nth=3                     | fail-nth=3
             FAULT_INJECTION | warning made_up on madvise.cold kill=yes                       | kill=yes
             FAULT_INJECTION | leak pages on madvise.cold fail-nth=1                          | fail-nth=1
-            RACES           | warning made_up on madvise.cold race=1, mlock                  | race=
+            RACES           | warning unrecorded on madvise.cold race=1, mlock               | race=
             RACES           | warning made_up on mlock race=1, madvise.cold                  | race=
             RACES           | warning made_up on stg tag=3 race=1, madvise.cold              | race=
             RACES           | warning made_up on setup cpus=2, madvise.cold race=1           | cpus=2
@@ -71,8 +72,17 @@ class StrategiesTest {
     }
 
     @Test
+    void aNewPathLeadsToABugThatNeedsThreeCalls() {
+        FakeSearch search = search("branch on fork, madvise.cold; lost-data on mlock, fork, madvise.cold mm=B, read")
+                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+        assertThat(search.blamed().program().calls())
+                .extracting(Call::type)
+                .containsSubsequence(CallType.MLOCK, CallType.FORK, CallType.COLD, CallType.READ);
+    }
+
+    @Test
     void aRaceWithANewOutcomeIsComparedWithTheBase() {
-        String race = " on mlock race=1, madvise.cold";
+        String race = " on madvise.cold race=1, madvise.cold";
         FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
                 .until(one -> !one.corpus.total().changedRaces().isEmpty())
                 .make(Checks.DIRECTED, CHANGED)

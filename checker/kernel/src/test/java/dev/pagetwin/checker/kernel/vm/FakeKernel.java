@@ -67,11 +67,6 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
         return bugs.stream().anyMatch(bug -> bug.subject().equals(UNRECORDED));
     }
 
-    /** Whether a bug needs two CPUs. Then the {@link #window} lies within one section. */
-    boolean racesUnderSpinlock() {
-        return bugs.stream().anyMatch(bug -> bug.trigger().get(0).has(Arg.CPUS));
-    }
-
     /** The delay at which each call drops its lock. */
     public int window() {
         return WINDOW_START + shift * DELAY_PER_SHIFT;

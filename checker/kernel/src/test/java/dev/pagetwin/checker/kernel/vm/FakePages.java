@@ -14,6 +14,7 @@ final class FakePages {
     private static final long VALID_PAGE = 3;
     private static final long CONTIGUOUS = 1L << 52;
     private static final long THP = 1L << 22;
+    private static final int BLOCK_PAGES = 16;
 
     private final long[][] entries;
     private long descriptor;
@@ -47,7 +48,9 @@ final class FakePages {
 
     long[] descriptors(int pages) {
         long[] all = new long[pages];
-        Arrays.fill(all, descriptor);
+        for (int page = 0; descriptor != 0 && page < Math.min(pages, BLOCK_PAGES); page++) {
+            all[page] = descriptor | (long) page * FakeVm.PAGE_SIZE;
+        }
         return all;
     }
 

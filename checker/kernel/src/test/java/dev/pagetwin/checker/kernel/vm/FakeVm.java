@@ -301,9 +301,7 @@ public final class FakeVm implements Vm {
                     firstInstruction(call.type()),
                     1,
                     TEXT,
-                    kernel.racesUnderSpinlock()
-                            ? 1L << 32 | kernel.window() + 100
-                            : 2L << 32 | FakeKernel.CALL_DURATION,
+                    2L << 32 | FakeKernel.CALL_DURATION,
                     firstInstruction(call.type()),
                     1);
         }

@@ -64,7 +64,7 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         ORPHANED_TAGS,
         /** The file keeps a block. */
         KEPT_BLOCK,
-        /** From then on all pages have valid PTEs. This is no bug, nor are the next two. */
+        /** From then on the first 16 pages have valid PTEs. This is no bug, nor are the next two. */
         SMALL_FOLIOS,
         /** The same, and they are in large folios. */
         LARGE_FOLIOS,
