@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import java.util.LinkedHashMap;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.CallTable.Part;
@@ -36,7 +37,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -227,13 +227,16 @@ reach.sites().forEach(site -> seen.add(List.of(site)));
         }
         if (job instanceof Sample sample) {
             ran.or(corpus.ranByCalls());
-            Map<List<CallType>, Set<Integer>> outcomes = new HashMap<>();
+            Map<List<CallType>, List<Schedule>> byCalls = new LinkedHashMap<>();
             for (Schedule schedule : result.schedules()) {
                 List<CallType> types =
                         schedule.race().calls().stream().map(Call::type).toList();
-                Set<Integer> known = outcomes.computeIfAbsent(types, any -> new HashSet<>());
-                possible += known.isEmpty() ? schedule.points() : 0;
-                learn(sample, schedule, known.add(schedule.outcome()) && known.size() > 1);
+                byCalls.computeIfAbsent(types, any -> new ArrayList<>()).add(schedule);
+            }
+            for (List<Schedule> alike : byCalls.values()) {
+                possible += alike.get(0).points();
+                boolean timed = alike.stream().map(Schedule::outcome).distinct().count() > 1;
+                alike.forEach(schedule -> learn(sample, schedule, timed));
             }
         }
     }
@@ -258,10 +261,10 @@ reach.sites().forEach(site -> seen.add(List.of(site)));
                     sample.cpus,
                     dice.seed()));
         }
-        if ((newCode || timed && seen.add(List.of("outcome", schedule.outcome())))
-                && schedule.reach().path() != 0
+        if (schedule.reach().path() != 0
                 && corpus.kernels().compared()
-                && RaceComparison.applies(sample.from, schedule.race())) {
+                && RaceComparison.applies(sample.from, schedule.race())
+                && (newCode || timed && seen.add(List.of("outcome", schedule.outcome())))) {
             enqueue(
                     comparisons,
                     new RaceComparison(sample.from, schedule.race()),

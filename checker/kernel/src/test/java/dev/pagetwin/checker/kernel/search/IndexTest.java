@@ -63,7 +63,8 @@ public class IndexTest {
     void itsProgramsLeadASearchToThePatch() {
         FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
         List<State> seeds = INDEX.entering(named("madvise.cold"));
-        Strategy strategy = BreadthFirst.sampling(search.corpus, List.of(), seeds, new Dice(1), BreadthFirst.CHECK);
+        Strategy strategy = BreadthFirst.sampling(
+                search.corpus, FakeSearch.STARTS, seeds, new Dice(1), List.of(BreadthFirst.Mechanism.SEED));
         assertThat(search.run(Budget.of(Budget.JOB), List.of(strategy)).bugs()).anyMatch(Bug::isNew);
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.io.IOException;
@@ -73,17 +74,20 @@ class StrategiesTest {
 
     @Test
     void aNewPathLeadsToABugThatNeedsThreeCalls() {
-        FakeSearch search = search("branch on fork, madvise.cold; lost-data on mlock, fork, madvise.cold mm=B, read")
+        FakeSearch search = search("branch on fork, madvise.cold; lost-data on fork, mlock, madvise.cold, read")
                 .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
         assertThat(search.blamed().program().calls())
                 .extracting(Call::type)
-                .containsSubsequence(CallType.MLOCK, CallType.FORK, CallType.COLD, CallType.READ);
+                .containsSubsequence(CallType.FORK, CallType.MLOCK, CallType.COLD, CallType.READ);
     }
 
-    @Test
-    void aRaceWithANewOutcomeIsComparedWithTheBase() {
+    /** The first schedule with that outcome may be one that cannot be compared, or the first of its job. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4})
+    void aRaceWithANewOutcomeIsComparedWithTheBase(int seed) {
         String race = " on madvise.cold race=1, madvise.cold";
         FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
+                .seeded(seed)
                 .until(one -> !one.corpus.total().changedRaces().isEmpty())
                 .make(Checks.DIRECTED, CHANGED)
                 .check(FakeSearch.AMPLE, Name.RACES);
