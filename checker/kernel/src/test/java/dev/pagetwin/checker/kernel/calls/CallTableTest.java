@@ -38,7 +38,7 @@ class CallTableTest {
 
     @Test
     void rejectsARowWithoutARule() {
-        assertThatThrownBy(() -> CallTable.parse(TABLE + "demo | | 1 | | | does nothing\n"))
+        assertThatThrownBy(() -> CallTable.parse(TABLE + "demo | | 1 | | does nothing\n"))
                 .hasMessageContaining("found demo, expected a call");
     }
 
