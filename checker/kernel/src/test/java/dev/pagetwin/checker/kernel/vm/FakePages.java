@@ -11,8 +11,14 @@ import java.util.stream.LongStream;
 final class FakePages {
     private static final long PRESENT = 1L << 63;
     private static final long SWAPPED = 1L << 62;
+    private static final long VALID_PAGE = 3;
+    private static final long CONTIGUOUS = 1L << 52;
+    private static final long THP = 1L << 22;
+    private static final int BLOCK_PAGES = 16;
 
     private final long[][] entries;
+    private long descriptor;
+    private long flags;
 
     FakePages(Call setup) {
         entries = new long[Memory.PROCESSES][setup.get(Arg.PAGES)];
@@ -30,10 +36,28 @@ final class FakePages {
         }
     }
 
+    void strike(SeededBug.Effect effect) {
+        switch (effect) {
+            case SMALL_FOLIOS, LARGE_FOLIOS, CONTPTE -> {
+                descriptor = VALID_PAGE | (effect == SeededBug.Effect.CONTPTE ? CONTIGUOUS : 0);
+                flags = effect == SeededBug.Effect.SMALL_FOLIOS ? 0 : THP;
+            }
+            default -> {}
+        }
+    }
+
+    long[] descriptors(int pages) {
+        long[] all = new long[pages];
+        for (int page = 0; descriptor != 0 && page < Math.min(pages, BLOCK_PAGES); page++) {
+            all[page] = descriptor | (long) page * FakeVm.PAGE_SIZE;
+        }
+        return all;
+    }
+
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
         return PageState.samples(call.va(), call.len()).stream()
-                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], 0, 0, 0, 0))
+                .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0))
                 .toArray();
     }
 }
