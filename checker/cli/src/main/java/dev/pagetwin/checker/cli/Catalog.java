@@ -164,7 +164,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     /** The text of an item is a heading followed by paragraphs. */
-    private static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, JsonElement> json) {
+    static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, JsonElement> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {
             List<String> parts = text.apply(item);

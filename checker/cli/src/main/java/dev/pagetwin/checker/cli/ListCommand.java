@@ -1,8 +1,13 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.linux.options.KernelOptions;
+import dev.pagetwin.checker.stop.Unsupported;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
+import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
@@ -21,6 +26,7 @@ import picocli.CommandLine.Parameters;
             "bugs        seeded bugs, which pagetwin must detect",
             "ops         operations of the specification",
             "calls       system calls and accesses of programs for real kernels",
+            "states      values of start states; with --kernel, how often each arises",
             "invariants  properties checked after or during every step",
             "kernels     kernels downloaded by pagetwin setup",
             "builds      kernels built by check --linux, and their workspaces"
@@ -40,6 +46,9 @@ final class ListCommand extends Command {
     @Mixin
     private KernelCacheOptions cache = new KernelCacheOptions();
 
+    @Mixin
+    private KernelOptions kernel = new KernelOptions();
+
     @Option(names = "--json", description = "Print results as JSON.")
     private boolean json;
 
@@ -48,7 +57,12 @@ final class ListCommand extends Command {
         if (!list.equals("ops")) {
             reject("with list " + list, "--preset");
         }
-        if (!list.equals("kernels") && !list.equals("builds")) {
+        reject("with list " + list, "--fail-fast", "--strategy");
+        if (!list.equals("states") || !kernel.given()) {
+            reject("without list states --kernel", "--kernel", "--modules", "--append", "--set");
+            reject("without list states --kernel", "--mirror", "--allow-expired", "--no-sandbox");
+        }
+        if (!list.equals("kernels") && !kernel.given() && !list.equals("builds")) {
             reject("with list " + list, "--cache");
         }
         Catalog catalog = switch (list) {
@@ -57,12 +71,13 @@ final class ListCommand extends Command {
             case "bugs" -> Catalog.bugs();
             case "ops" -> Catalog.ops(PresetSelection.one(preset).bounds());
             case "calls" -> Catalog.calls();
+            case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> Catalog.invariants();
             case "kernels" -> Catalog.kernels(cache.cache());
             case "builds" -> Catalog.builds(cache.cache());
             default ->
                 throw new BadInput("list: found '" + list
-                        + "', expected designs, presets, bugs, ops, calls, invariants, kernels or builds");
+                        + "', expected designs, presets, bugs, ops, calls, states, invariants, kernels or builds");
         };
         if (json) {
             print(catalog.json());
@@ -70,5 +85,16 @@ final class ListCommand extends Command {
             print(catalog.lines());
         }
         return ExitCode.PASS;
+    }
+
+    private Catalog observedStates() {
+        try (ProgressReporter progress = progressReporter("list");
+                Runner runner = new Runner(kernel.prepare(cache.cache(), this, progress).vm())) {
+            return StateList.observed(runner, progress);
+        } catch (Runner.Crash e) {
+            throw new Unsupported("INCONCLUSIVE: the kernel crashed with no program running");
+        } catch (GuestException e) {
+            throw new Unsupported("INCONCLUSIVE: " + e.getMessage());
+        }
     }
 }

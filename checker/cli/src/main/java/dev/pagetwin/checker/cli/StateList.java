@@ -1,0 +1,101 @@
+package dev.pagetwin.checker.cli;
+
+import com.google.gson.JsonArray;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
+import dev.pagetwin.checker.kernel.oracle.Probe;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.Dimension.Value;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.report.Json;
+import dev.pagetwin.checker.report.Table;
+import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** {@code pagetwin list states}. */
+final class StateList {
+    private StateList() {}
+
+    static Catalog constraints() {
+        return Catalog.of(
+                Dimension.VALUES,
+                value -> Stream.concat(Stream.of(value + (isDefault(value) ? " (default)" : "")), needs(value))
+                        .toList(),
+                value -> Json.object(
+                        "value", value.toString(),
+                        "default", isDefault(value),
+                        "constraints", Json.strings(needs(value).toList())));
+    }
+
+    private static boolean isDefault(Value value) {
+        return StartState.DEFAULT.values().contains(value);
+    }
+
+    private static Stream<String> needs(Value value) {
+        return value.needs().stream()
+                .map(need -> "needs " + need.text()
+                        + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())));
+    }
+
+    /** Builds the covering start states. One that fails may show a security bug, so it is only counted. */
+    static Catalog observed(Runner runner, Progress progress) {
+        Capabilities kernel = Probe.features(runner);
+        StartStates valid = new StartStates(kernel);
+        List<StartState> starts = valid.covering(new Dice(1));
+        int[] claimed = new int[Dimension.VALUES.size()];
+        int[] observed = new int[claimed.length];
+        int built = 0;
+        for (int i = 0; i < starts.size(); i++) {
+            progress.at("building start states", i, starts.size());
+            StartState start = starts.get(i);
+            List<PageState> pages = pages(runner, kernel, start);
+            if (!pages.isEmpty()) {
+                built++;
+                start.values().stream().filter(start::tests).forEach(value -> claimed[value.id()]++);
+                start.confirmedBy(pages).stream()
+                        .filter(value -> start.tests(value) && !value.shows().isEmpty())
+                        .forEach(value -> observed[value.id()]++);
+            }
+        }
+        Table table = new Table("value", ">claimed", ">observed", "note");
+        JsonArray json = new JsonArray();
+        for (Value value : Dimension.VALUES) {
+            int claims = claimed[value.id()];
+            int seen = observed[value.id()];
+            Feature missing = valid.unsupported().get(value);
+            boolean invisible = claims > 0 && value.shows().isEmpty();
+            String note = missing != null
+                    ? "the kernel lacks " + missing
+                    : invisible ? "page states cannot show it" : seen == 0 ? "never arose" : "";
+            table.row(value, claims, invisible ? "-" : seen, note);
+            json.add(Json.object("value", value.toString(), "claimed", claims, "observed", seen, "note", note));
+        }
+        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
+        lines.add(built + " of " + starts.size() + " start states were built");
+        return new Catalog(lines, json);
+    }
+
+    /** Empty if the state cannot be built. */
+    private static List<PageState> pages(Runner runner, Capabilities kernel, StartState start) {
+        AddressSpace space = AddressSpace.of(kernel, new State(start));
+        if (space == null) {
+            return List.of();
+        }
+        Program program = space.program(space.observation(false)).then(space.readBack());
+        Outcome outcome = runner.pauseAfter(null, program);
+        return outcome.paused() ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages() : List.of();
+    }
+}

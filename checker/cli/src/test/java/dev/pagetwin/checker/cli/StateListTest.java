@@ -1,0 +1,24 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import org.junit.jupiter.api.Test;
+
+class StateListTest {
+    @Test
+    void listsDefaultsAndConstraints() {
+        assertThat(StateList.constraints().lines()).containsSequence("backing=anon (default)", "  needs file=memfd");
+    }
+
+    @Test
+    void countsTheValuesThatAKernelShows() {
+        try (Runner runner = new Runner(FakeKernel.CORRECT)) {
+            assertThat(StateList.observed(runner, (what, done, all) -> {}).lines())
+                    .anyMatch(line -> line.matches("folio=small +[1-9]\\d* +[1-9]\\d* *"))
+                    .anyMatch(line -> line.matches("place=migrated +[1-9]\\d* +0 +never arose"))
+                    .anyMatch(line -> line.matches("swap=zram +[1-9]\\d* +- +page states cannot show it"));
+        }
+    }
+}
