@@ -27,9 +27,9 @@ import picocli.CommandLine.Option;
         description = "Runs random memory management operations on the target and compares it with the "
                 + "specification. A failure is shrunk and written as a counterexample (.cex) file. Select "
                 + "the target with --design, --source, --linux or --kernel; the default is the reference "
-                + "implementation. The committed counterexamples are replayed first. Designs and C files may "
-                + "run past --for to complete coverage. With --linux, a breadth-first search comes before the "
-                + "random one, and reports how the patch changes behaviour and costs.",
+                + "implementation. The committed counterexamples are replayed too. Designs and C files may "
+                + "run past --for to complete coverage. With --linux, the search is directed at the "
+                + "changed lines, and reports how the patch changes behaviour and costs.",
         footer = {
             "",
             "Examples:",
@@ -56,7 +56,7 @@ final class CheckCommand extends Command {
             names = "--resume",
             paramLabel = "DIR",
             description =
-                    "Save progress to DIR every minute (on a kernel: every round), and continue the run saved there.")
+                    "Save progress to DIR every minute (on a kernel: every job), and continue the run saved there.")
     private @Nullable Path resume;
 
     @Option(
