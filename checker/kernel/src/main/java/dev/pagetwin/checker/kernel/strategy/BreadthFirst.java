@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.search.Agenda;
@@ -61,7 +62,7 @@ public final class BreadthFirst implements Strategy {
         PRECEDE,
         /** Makes similar calls in its place, repeats it, and makes other calls after it. */
         FOLLOW,
-        /** Goes on after a behaviour change, to see whether it does harm. */
+        /** Goes on after a behaviour change, and brings it about in other states, to see whether it does harm. */
         PURSUE,
         /** Goes through all start states. */
         WIDEN,
@@ -78,8 +79,7 @@ public final class BreadthFirst implements Strategy {
             Mechanism.VARY,
             Mechanism.FOLLOW,
             Mechanism.WIDEN,
-            Mechanism.COMPARE,
-            Mechanism.SEED,
+            Mechanism.COMPARE, Mechanism.PURSUE, Mechanism.SEED,
             Mechanism.VARY,
             Mechanism.PRECEDE,
             Mechanism.PURSUE,
@@ -165,7 +165,7 @@ Job job = mechanism == Mechanism.CHECK_LEAKS
     private List<Plan> plans(Mechanism mechanism) {
         return switch (mechanism) {
             case SEED -> seed();
-            case VARY -> around(mechanism, 2, this::vary);
+            case VARY -> around(mechanism, 2, one -> vary(one, List.of(one.reach().path(), one.move().type()), STATES / 2));
             case PRECEDE -> around(mechanism, 1, this::precede);
             case FOLLOW -> around(mechanism, 1, this::follow);
             case PURSUE -> around(mechanism, 1, this::pursue);
@@ -223,12 +223,13 @@ Job job = mechanism == Mechanism.CHECK_LEAKS
         return plans;
     }
 
-    private List<Plan> vary(Transition one) {
+    /** With so many of the values that were tried least in a context. */
+private List<Plan> vary(Transition one, Object context, int count) {
         StartState start = one.from().start();
         List<Value> others = dice.shuffled(Dimension.VALUES);
         others.removeAll(start.values());
         List<Plan> plans = new ArrayList<>();
-        for (Value value : tried.least(List.of(one.reach().path(), one.move().type()), others, STATES / 2)) {
+        for (Value value : tried.least(context, others, count)) {
             Stream.ofNullable(valid.vary(start, List.of(value)))
                     .forEach(varied ->
                             plans.add(again(one, new State(varied, one.from().moves()))));
@@ -275,6 +276,7 @@ return plan(state, Stream.concat(Stream.of(move, one.move()), reaching(state, FE
     }
 
     private List<Plan> pursue(Transition one) {
+if (dice.oneIn(2)) { return vary(one, Mechanism.PURSUE, 2 * STATES); }
         State after = one.after();
         List<Move> builders = offered(alphabet(after).builders());
         Stream<Move> any = offered(alphabet(after).all()).stream().limit(MANY_CALLS);

@@ -26,23 +26,7 @@ public final class Slice {
         return new Program(program.setup(), kept);
     }
 
-    /** The part that can have affected the pages of the last step. */
-    public static Program ofLastStep(Program program) {
-        List<Step> steps = program.steps();
-        Call last = steps.get(steps.size() - 1).first();
-        return !last.type().takes(Arg.VA)
-                ? program
-                : of(program, last.type().takes(Arg.TO) ? last.destination() : last.range());
-    }
 
-    /** The last few steps, after those that create their processes and mappings. */
-    public static Program tail(Program program, int count) {
-        List<Step> steps = new ArrayList<>(program.steps());
-        Set<CallType> creating = Set.of(CallType.MMAP, CallType.FORK, CallType.EXIT);
-        steps.subList(0, Math.max(0, steps.size() - count))
-                .removeIf(step -> !creating.contains(step.first().type()));
-        return Program.of(program.setup(), steps).defined();
-    }
 
     /** The program without the steps that touch neither these pages, in any process, nor pages that were moved there. */
     static Program of(Program program, Range pages) {
