@@ -22,6 +22,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -76,13 +77,51 @@ class CheckLinuxTest {
     }
 
     @Test
-    void theVerdictRepeatsAndHasTheBehaviourChanges() {
+    void theReportIsTheSameWithAColdAWarmAndADamagedIndex() throws IOException {
+        List<Path> others = linux.indexes();
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", seed("count forks on fork")));
         Ran first = checkAgain("--threads=1", "--no-functional-change", "--append=new");
         assertThat(first.code()).as("%s", first).isEqualTo(ExitCode.FAIL);
         assertThat(first.words()).contains("forks in vmstat is +1, was 0");
+        List<Path> added =
+                linux.indexes().stream().filter(file -> !others.contains(file)).toList();
+        assertThat(added).hasSize(1);
+        Path index = added.get(0);
+        FileTime built = Files.getLastModifiedTime(index);
+
         assertThat(linux.spawn(directory, "check", withUsual("--threads=3", "--no-functional-change", "--append=new")))
                 .isEqualTo(first);
+        assertThat(Files.getLastModifiedTime(index)).isEqualTo(built);
+
+        long size = Files.size(index);
+        Files.writeString(index, "damaged");
+        assertThat(checkAgain("--no-functional-change", "--append=new")).isEqualTo(first);
+        assertThat(index).hasSize(size);
+    }
+
+    @Test
+    void onlyTheChosenStrategyRunsAndItsFailureNamesIt() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: warn", "mmap", seed("warning new_bug on mlock")));
+        Ran ran = checkAgain("--strategy=random", "--fail-fast", "--verbose");
+
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words())
+                .contains("Found by: random", "races, because of --strategy")
+                .containsPattern("random [\\d,]+ calls")
+                .doesNotContainPattern("(breadth-first|races) \\d");
+    }
+
+    @Test
+    void anUnknownStrategyOrStateIsBadInput() {
+        Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
+        assertBadInput(checkAgain("--strategy=luck"), "--strategy: found luck, expected one of breadth-first");
+        assertBadInput(explore("--state=folio=round"), "--state:", "round", "expected");
+        assertBadInput(explore("--state=folio=small,limit=empty-pool"), "expected values that go together");
+    }
+
+    private static void assertBadInput(Ran ran, String... message) {
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.err()).hasLineCount(1).contains(message);
     }
 
     private List<Path> written() {
@@ -100,7 +139,7 @@ class CheckLinuxTest {
         assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
-                .contains("some calls in 22 states at depth 1", "left out");
+                .contains("breadth-first", "fault-injection", "races", "random", "start states", "left out");
     }
 
     @Test
@@ -108,6 +147,7 @@ class CheckLinuxTest {
         Output.write(directory.resolve("series.mbox"), patch("mm: count mappings", "mmap", HARMLESS));
         for (int run = 0; run < 2; run++) {
             Ran ran = checkAgain("--resume=campaign");
+            assertThat(ran.words()).containsPattern((run == 0 ? " 0" : " [1-9][\\d,]*") + " steps were saved");
             assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         }
     }
@@ -180,7 +220,7 @@ class CheckLinuxTest {
                 directory.resolve("series.mbox"),
                 patch("mm: reserve less", "fork", seed("sigbus on setup pool=tight, fork, store"))
                         + patch("mm: count", "mmap", HARMLESS));
-        String options = "--patch=series.mbox --root=hugetlb-forked --depth=1 --out=new";
+        String options = "--patch=series.mbox --state=limit=empty-pool,sharing=forked --depth=1 --out=new";
         Ran ran = linux.run(directory, "explore", (Object[]) options.split(" "));
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words())
@@ -232,7 +272,7 @@ class CheckLinuxTest {
                 directory,
                 "explore",
                 Stream.concat(
-                                Stream.of("--patch=series.mbox", "--root=anon", "--depth=1", "--out=new"),
+                                Stream.of("--patch=series.mbox", "--state=default", "--depth=1", "--out=new"),
                                 Stream.of(options))
                         .toArray());
     }
@@ -247,7 +287,7 @@ class CheckLinuxTest {
         Ran informed = explore("--html=report");
         assertThat(informed.code()).as("%s", informed).isEqualTo(ExitCode.PASS);
         assertThat(informed.words())
-                .contains("changed after fork in root anon, forks in vmstat is +1, was 0; 1 transition")
+                .contains("changed after fork in state default, forks in vmstat is +1, was 0; 1 transition")
                 .contains("caused by patch 1/2 mm: count forks")
                 .contains("costlier munmap (240,000 instructions, was 160,000)")
                 .endsWith("2 of 2 changed lines ran; 1 behaviour change");
@@ -286,13 +326,13 @@ class CheckLinuxTest {
                 failed.out().replaceFirst("(?s).*\"signature\": \"(WARNING[^\"]*).*", "$1\n"));
         Ran accepted = explore("--baseline=intended", "--json");
         assertThat(accepted.code()).as("%s", accepted).isEqualTo(ExitCode.PASS);
-        assertThat(accepted.words()).contains("\"finished\": 1");
+        assertThat(accepted.words()).contains("every call, to depth 1");
     }
 
     @Test
     void reportOfASearchLeavesOutACrashOfTheBase() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
-        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--root=anon", "--out=new", "--html=report");
+        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--state=default", "--out=new", "--html=report");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
@@ -303,7 +343,7 @@ class CheckLinuxTest {
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();
         Map<Boolean, Set<String>> made = new HashMap<>();
         for (JsonElement state :
-                data.getAsJsonArray("roots").get(0).getAsJsonObject().getAsJsonArray("states")) {
+                data.getAsJsonArray("tables").get(0).getAsJsonObject().getAsJsonArray("states")) {
             JsonArray cells = state.getAsJsonObject().getAsJsonArray("transitions");
             boolean locked = state.getAsJsonObject().get("steps").toString().contains("mlock");
             for (int i = 0; i < cells.size(); i += 3) {

@@ -126,6 +126,14 @@ final class FakeLinux implements AutoCloseable {
         return new Ran(result.code(), result.out(), result.err());
     }
 
+    /** The cached indexes of the base. */
+    List<Path> indexes() throws IOException {
+        try (Stream<Path> files = Files.walk(root.resolve("cache/builds"))) {
+            return files.filter(file -> file.getFileName().toString().startsWith("index-"))
+                    .toList();
+        }
+    }
+
     private String path() {
         return root.resolve("bin") + ":" + System.getenv("PATH");
     }

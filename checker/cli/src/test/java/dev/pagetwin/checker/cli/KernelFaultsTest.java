@@ -9,7 +9,6 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -104,7 +103,7 @@ class KernelFaultsTest {
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
         Ran ran = check("none", "--verbose");
-        inconclusive(ran, "only 0 calls judged");
+        inconclusive(ran, "only 0 tests judged");
         assertThat(ran.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
@@ -156,8 +155,8 @@ class KernelFaultsTest {
         assertThat(privateFiles().get(0)).content().contains("--set /sys/a=1 --set '/sys/b=x=y z'");
 
         Ran other = check("warn", "--resume", out, "--set=/sys/a=2");
-        assertThat(other.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(other.err()).contains("found a campaign with --set [/sys/a=1, /sys/b=x=y z], expected [/sys/a=2]");
+        assertThat(other.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(other.words()).contains(" 0 steps were saved");
     }
 
     @Test
@@ -267,40 +266,16 @@ class KernelFaultsTest {
     }
 
     @Test
-    void theCorpusIsImportedUnlessASeedIsGiven() throws IOException {
-        Path file = cache.resolve("corpus/4k.txt");
-        Output.write(file, "setup; mmap\ndamaged\n");
-        assertThat(check("none", "--seed=1", "--verbose").words())
-                .contains("the cache is not used, since the seed is fixed");
-        assertThat(file).hasContent("setup; mmap\ndamaged");
-
-        Ran ran = check("none", "--verbose");
-        inconclusive(ran, "only 0 calls judged");
-        assertThat(ran.words()).contains("1 programs from the cache", file + ": damaged or outdated lines dropped: 1");
-        // No program finishes on this kernel, so it must not cost the corpus any.
-        assertThat(file).content().contains("setup; mmap").doesNotContain("damaged");
-        assertThat(Files.getPosixFilePermissions(file.getParent()))
-                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-
-        assertThat(Ran.of("list", "builds", "--cache", cache).out())
-                .contains(file.getParent().toString());
-        Ran.of("setup", "--clean", "--cache", cache);
-        assertThat(file).doesNotExist();
-    }
-
-    @Test
-    void aCampaignResumesWithItsSeedAndFailuresThoughTheCorpusIsUnwritable() throws IOException {
-        Files.createFile(cache.resolve("corpus"));
+    void aCampaignResumesWithItsSeedAndFailures() throws IOException {
         Ran first = check("warn", "--resume", out);
         assertThat(first.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(first.out()).containsOnlyOnce("4k.txt: cannot be updated");
         assertThat(Files.getPosixFilePermissions(out.resolve("private")))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         List<Path> files = privateFiles();
         Files.delete(files.get(0));
 
         assertThat(check("warn", "--resume", out).out())
-                .contains("resumed after")
+                .containsPattern(" [1-9][\\d,]* steps? were saved")
                 .startsWith(first.out().substring(0, first.out().indexOf("\n\n")));
         assertThat(privateFiles()).isEqualTo(files);
     }

@@ -140,7 +140,7 @@ class SparkCommandsTest {
                 "--out=" + temp,
                 "--counterexamples=" + caught);
         Ran here =
-                Dev.run(Stream.concat(check.stream(), Stream.of("--threads=2")).toArray());
+                Dev.run(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local"))).toArray());
         assertThat(here.out()).contains("FAIL: WARNING in made_up");
         assertThat(Dev.run(
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
@@ -152,11 +152,11 @@ class SparkCommandsTest {
     void aKernelHasTheSameStates() throws IOException {
         FakeCache.fill(temp, "lost-data on fork, exit, read");
         List<String> explore =
-                List.of("explore", "--kernel=6.12", "--no-sandbox", "--root=anon", "--cache=" + temp, "--out=" + temp);
+                List.of("explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
         FakeVmServer server = new FakeVmServer(temp);
         try (server) {
             Ran here = Dev.run(explore.toArray());
-            assertThat(here.out()).contains("to depth 2", "FAIL: lost data");
+            assertThat(here.out()).contains("breadth-first", "FAIL: lost data");
             assertThat(Dev.run(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
                             .toArray()))
                     .isEqualTo(here);

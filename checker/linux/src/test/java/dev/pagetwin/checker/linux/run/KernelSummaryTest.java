@@ -3,6 +3,8 @@ package dev.pagetwin.checker.linux.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.export.RunReport;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.report.Colours;
@@ -74,7 +76,7 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.line(Topic.KERNEL, "Linux");
         summary.detail(Topic.BUILD, "3 files compiled");
-        summary.replayed(List.of(TestResult.of("old.cex", Verdict.SKIP, "needs KSM")));
+        summary.replayed(List.of(new JobResult.Replayed("old.cex", Verdict.SKIP, "needs KSM", Code.NONE)));
         summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");

@@ -2,15 +2,13 @@ package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.search.Corpus;
-import dev.pagetwin.checker.kernel.search.Search;
-import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
@@ -104,7 +102,7 @@ class PatchVerdictTest {
 
     @Test
     void aCrashReachesTheOutputOnlyOnceThePatchIsShownToCauseIt() {
-        new KernelMonitor(failures().context(), failures(), round -> {}).save(crash());
+        new InterimFiles(failures()).save(crash());
         assertThat(exitCode(found(false, false))).isEqualTo(3);
         assertThat(found(true, true).detail()).doesNotContain("mmap");
         assertThat(temp.resolve("out")).doesNotExist();
@@ -113,14 +111,12 @@ class PatchVerdictTest {
 
     @Test
     void aShrunkFailureIsOnDiskUntilTheFinalOnesAreWritten() {
-        KernelMonitor monitor = new KernelMonitor(failures().context(), failures(), round -> {});
+        InterimFiles files = new InterimFiles(failures());
         Bug bug = new Bug(crash().signature(), new Judgement.New(crash()), 1);
-        Search.Result result = new Search.Result(List.of(bug), new Statistics(), new BitSet(), Corpus.EMPTY, List.of());
-        monitor.found(bug);
-        monitor.checkpoint(result);
+        files.found(bug);
         assertThat(Directories.files(temp.resolve("out"))).hasSize(1);
         Path written = failures().found(bug).counterexample();
-        monitor.end(true);
+        files.end(true);
         assertThat(Directories.files(temp.resolve("out"))).containsExactly(written);
     }
 
@@ -146,7 +142,7 @@ class PatchVerdictTest {
                         "",
                         List.of(),
                         new SearchSettings(
-                                KernelCache.at(temp), new Mirror(null, Mirror.KEYRING, false), false, null, null),
+                                KernelCache.at(temp), new Mirror(null, Mirror.KEYRING, false), false, Set.of(), null, null),
                         List.of(),
                         false,
                         false),
