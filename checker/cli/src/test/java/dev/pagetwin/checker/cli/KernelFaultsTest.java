@@ -70,8 +70,9 @@ class KernelFaultsTest {
                 .toArray(String[]::new);
     }
 
+    /** The fake misbehaves only in long programs, and the random strategy starts with one. */
     private Ran check(String fault, Object... more) {
-        return Ran.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--steps=4"))
+        return Ran.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--strategy=random", "--steps=4"))
                 .toArray());
     }
 
@@ -102,19 +103,19 @@ class KernelFaultsTest {
 
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
-        Ran ran = check("none", "--verbose");
+        Ran ran = Ran.of((Object[]) arguments("none", "--verbose", "--steps=4"));
         inconclusive(ran, "only 0 tests judged");
         assertThat(ran.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
                         "swap=brd,",
-                        "zswap: not reached",
+                        "not reached within the budget",
                         "baseline counterexamples/known/6.12.txt");
     }
 
     @Test
     void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
-        Ran.of((Object[]) arguments("none", "--steps=200"));
+        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(Files.readAllLines(cache.resolve("arguments")))
                 .anyMatch(boot -> boot.contains("nokmem"))
                 .anyMatch(boot -> !boot.contains("nokmem"));
@@ -129,7 +130,7 @@ class KernelFaultsTest {
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");
         String script = Files.readString(qemu);
         Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
-        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--steps=200"))
+        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
                         .words())
                 .contains(
                         "races on two CPUs: they may not repeat in QEMU 11.1",
@@ -138,7 +139,7 @@ class KernelFaultsTest {
 
         Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
-        Ran.of((Object[]) arguments("none", "--steps=200"));
+        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
     }
 

@@ -134,6 +134,7 @@ class SparkCommandsTest {
                 "--kernel=6.12",
                 "--no-sandbox",
                 "--append=warn",
+                "--strategy=random",
                 "--steps=4",
                 "--seed=1",
                 "--cache=" + temp,

@@ -116,7 +116,7 @@ record SearchReport(
                 + counts.group("abandoned ").values().stream()
                         .mapToLong(Long::longValue)
                         .sum();
-        long tests = rows.stream().mapToLong(Row::run).sum();
+        long tests = rows.stream().mapToLong(Row::run).sum() - count(transitions, Result.ABANDONED);
         boolean enough = tests >= MIN_TESTS
                 || tests > 0 && rows.stream().allMatch(row -> row.strategy() == Strategy.Name.REPLAY);
         String text = tests + " tests judged, " + abandoned + " of " + programs + " programs abandoned";
