@@ -188,7 +188,8 @@ class CheckLinuxTest {
                         + patch("mm: uncharge less", "munmap", seed("leak 4 committed memory on fork, munmap"))
                         + patch("mm: count forks", "fork", HARMLESS));
         // A tenth of the default budget finds a leak after two calls only by chance.
-        Ran ran = linux.run(directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new");
+        Ran ran = linux.run(
+                directory, "check", "--patch=series.mbox", "--counterexamples=old", "--out=new", "--fail-fast");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words()).contains("leaked committed memory", "First failing patch: 2/3 mm: uncharge less");

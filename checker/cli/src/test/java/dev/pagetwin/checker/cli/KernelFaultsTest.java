@@ -270,8 +270,10 @@ class KernelFaultsTest {
     void aCampaignResumesWithItsSeedAndFailures() throws IOException {
         Ran first = check("warn", "--resume", out);
         assertThat(first.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(Files.getPosixFilePermissions(out.resolve("private")))
-                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        assertThat(out.resolve("private").toFile().listFiles())
+                .singleElement()
+                .satisfies(journal -> assertThat(Files.getPosixFilePermissions(journal.toPath()))
+                        .isEqualTo(PosixFilePermissions.fromString("rwx------")));
         List<Path> files = privateFiles();
         Files.delete(files.get(0));
 
