@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.linux.options.LinuxOptions;

@@ -21,7 +21,7 @@ import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;

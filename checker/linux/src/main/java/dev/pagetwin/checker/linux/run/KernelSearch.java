@@ -24,7 +24,7 @@ import dev.pagetwin.checker.kernel.strategy.FaultInjection;
 import dev.pagetwin.checker.kernel.strategy.Races;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.checker.kernel.strategy.Replay;
-import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;

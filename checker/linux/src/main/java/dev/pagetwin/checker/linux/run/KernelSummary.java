@@ -6,7 +6,7 @@ import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.oracle.StateChecks;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Statistics;
-import dev.pagetwin.checker.kernel.translate.Replayer;
+import dev.pagetwin.checker.kernel.replay.Replayer;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.kernel.translate;
+package dev.pagetwin.checker.kernel.replay;
 
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.kernel.translate;
+package dev.pagetwin.checker.kernel.replay;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.translate.StepReplay;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Regressions;
 import dev.pagetwin.checker.kernel.triage.Timing;
