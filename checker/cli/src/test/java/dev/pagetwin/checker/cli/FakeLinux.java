@@ -128,7 +128,7 @@ final class FakeLinux implements AutoCloseable {
 
     /** The cached indexes of the base. */
     List<Path> indexes() throws IOException {
-        try (Stream<Path> files = Files.walk(root.resolve("cache/builds"))) {
+        try (Stream<Path> files = Files.walk(root.resolve("cache"))) {
             return files.filter(file -> file.getFileName().toString().startsWith("index-"))
                     .toList();
         }
