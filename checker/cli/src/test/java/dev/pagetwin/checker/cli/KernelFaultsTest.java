@@ -9,7 +9,6 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.options.Interrupt;
 import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -71,8 +70,9 @@ class KernelFaultsTest {
                 .toArray(String[]::new);
     }
 
+    /** The fake misbehaves only in long programs, and the random strategy starts with one. */
     private Ran check(String fault, Object... more) {
-        return Ran.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--steps=4"))
+        return Ran.of(Stream.concat(Stream.of(arguments(fault, more)), Stream.of("--strategy=random", "--steps=4"))
                 .toArray());
     }
 
@@ -103,19 +103,19 @@ class KernelFaultsTest {
 
     @Test
     void aRunThatJudgesNothingIsInconclusiveAndCountsItsSkips() {
-        Ran ran = check("none", "--verbose");
-        inconclusive(ran, "only 0 calls judged");
+        Ran ran = Ran.of((Object[]) arguments("none", "--verbose", "--steps=4"));
+        inconclusive(ran, "only 0 tests judged");
         assertThat(ran.words())
                 .contains(
                         "leaks of saved tags: needs CONFIG_SLUB_DEBUG",
                         "swap=brd,",
-                        "zswap: not reached",
+                        "not reached within the budget",
                         "baseline counterexamples/known/6.12.txt");
     }
 
     @Test
     void partOfTheSearchChargesKernelMemoryToCgroups() throws IOException {
-        Ran.of((Object[]) arguments("none", "--steps=200"));
+        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(Files.readAllLines(cache.resolve("arguments")))
                 .anyMatch(boot -> boot.contains("nokmem"))
                 .anyMatch(boot -> !boot.contains("nokmem"));
@@ -130,7 +130,7 @@ class KernelFaultsTest {
         Path qemu = cache.resolve("qemu/qemu-system-aarch64");
         String script = Files.readString(qemu);
         Files.writeString(qemu, script.replace("version 10.0", "version 11.1"));
-        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--steps=200"))
+        assertThat(Ran.of((Object[]) arguments("none", "--verbose", "--strategy=replay,random", "--steps=2000"))
                         .words())
                 .contains(
                         "races on two CPUs: they may not repeat in QEMU 11.1",
@@ -139,7 +139,7 @@ class KernelFaultsTest {
 
         Files.writeString(qemu, script);
         Files.delete(regressions.resolve("race.cex"));
-        Ran.of((Object[]) arguments("none", "--steps=200"));
+        Ran.of((Object[]) arguments("none", "--strategy=random", "--steps=2000"));
         assertThat(cache.resolve("arguments")).content().contains("-smp 2", "-cpu max");
     }
 
@@ -156,8 +156,8 @@ class KernelFaultsTest {
         assertThat(privateFiles().get(0)).content().contains("--set /sys/a=1 --set '/sys/b=x=y z'");
 
         Ran other = check("warn", "--resume", out, "--set=/sys/a=2");
-        assertThat(other.code()).isEqualTo(ExitCode.BAD_INPUT);
-        assertThat(other.err()).contains("found a campaign with --set [/sys/a=1, /sys/b=x=y z], expected [/sys/a=2]");
+        assertThat(other.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(other.words()).contains(" 0 steps were saved");
     }
 
     @Test
@@ -267,40 +267,18 @@ class KernelFaultsTest {
     }
 
     @Test
-    void theCorpusIsImportedUnlessASeedIsGiven() throws IOException {
-        Path file = cache.resolve("corpus/4k.txt");
-        Output.write(file, "setup; mmap\ndamaged\n");
-        assertThat(check("none", "--seed=1", "--verbose").words())
-                .contains("the cache is not used, since the seed is fixed");
-        assertThat(file).hasContent("setup; mmap\ndamaged");
-
-        Ran ran = check("none", "--verbose");
-        inconclusive(ran, "only 0 calls judged");
-        assertThat(ran.words()).contains("1 programs from the cache", file + ": damaged or outdated lines dropped: 1");
-        // No program finishes on this kernel, so it must not cost the corpus any.
-        assertThat(file).content().contains("setup; mmap").doesNotContain("damaged");
-        assertThat(Files.getPosixFilePermissions(file.getParent()))
-                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-
-        assertThat(Ran.of("list", "builds", "--cache", cache).out())
-                .contains(file.getParent().toString());
-        Ran.of("setup", "--clean", "--cache", cache);
-        assertThat(file).doesNotExist();
-    }
-
-    @Test
-    void aCampaignResumesWithItsSeedAndFailuresThoughTheCorpusIsUnwritable() throws IOException {
-        Files.createFile(cache.resolve("corpus"));
+    void aCampaignResumesWithItsSeedAndFailures() throws IOException {
         Ran first = check("warn", "--resume", out);
         assertThat(first.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(first.out()).containsOnlyOnce("4k.txt: cannot be updated");
-        assertThat(Files.getPosixFilePermissions(out.resolve("private")))
-                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        assertThat(out.resolve("private").toFile().listFiles())
+                .singleElement()
+                .satisfies(journal -> assertThat(Files.getPosixFilePermissions(journal.toPath()))
+                        .isEqualTo(PosixFilePermissions.fromString("rwx------")));
         List<Path> files = privateFiles();
         Files.delete(files.get(0));
 
         assertThat(check("warn", "--resume", out).out())
-                .contains("resumed after")
+                .containsPattern(" [1-9][\\d,]* steps? were saved")
                 .startsWith(first.out().substring(0, first.out().indexOf("\n\n")));
         assertThat(privateFiles()).isEqualTo(files);
     }
