@@ -8,7 +8,7 @@ import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
 import java.util.Map;
-import dev.pagetwin.checker.kernel.translate.KernelInput;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import java.util.BitSet;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.spec.syscall.CallType;

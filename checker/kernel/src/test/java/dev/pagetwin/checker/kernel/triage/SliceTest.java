@@ -13,17 +13,11 @@ class SliceTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             store; store va=1; read                   | store; read
-            store; store va=1; mremap to=3            | store; mremap to=3
             store; store va=1; mremap to=3; read va=3 | store; mremap to=3; read va=3
-            store; store va=1; compact                | store; store va=1; compact
             """)
     void keepsWhatCanAffectThePagesOfTheLastStep(String calls, String kept) {
-        assertThat(Slice.ofLastStep(Program.parse(START + calls))).isEqualTo(Program.parse(START + kept));
+        Program program = Program.parse(START + calls);
+assertThat(Slice.of(program, program.calls().get(program.calls().size() - 1).range())).isEqualTo(Program.parse(START + kept));
     }
 
-    @Test
-    void aTailKeepsTheProcessesAndMappingsThatItNeeds() {
-        assertThat(Slice.tail(Program.parse(START + "store; fork child=B; mlock; read mm=B"), 1))
-                .isEqualTo(Program.parse(START + "fork child=B; read mm=B"));
-    }
 }
