@@ -145,7 +145,7 @@ public final class Visit {
             }
         }
         Subject asked =
-                ours.failure() != null || !missed && Regression.possible(ours, idle ? 1 : index) ? worker.base() : null;
+                ours.failure() != null || Regression.possible(ours, idle ? 1 : index) ? worker.base() : null;
         Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
         result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
         add(
