@@ -54,7 +54,7 @@ public final class Journal implements Engine {
         JobResult result = saved == null ? engine.take() : saved;
         dropKnownCode(result);
         // A stop may have cut the work short.
-        if (saved == null && !stop.requested()) {
+        if (saved == null && !stop.requested() && result.errors().isEmpty()) {
             store.write(oldest.name, result);
         }
         reused += saved == null ? 0 : saved.statistics().get(Statistics.STEPS);

@@ -54,7 +54,8 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
     private Reply run(Job job, Stop stop) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return new Reply(stop.requested() ? JobResult.empty() : shipment.run(job, stop), "", null);
+                JobResult result = stop.requested() ? JobResult.empty() : shipment.run(job, stop);
+if (result.errors().isEmpty() || attempt == ATTEMPTS) { return new Reply(result, "", null); }
             } catch (Runner.Crash crash) {
                 return new Reply(null, "", crash.failure());
             } catch (IOException | SetupException e) {

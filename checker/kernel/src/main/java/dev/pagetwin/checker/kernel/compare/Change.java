@@ -140,8 +140,7 @@ changes.add(of(kernel, name, example, members, differences));
                 left.removeIf(one -> has(differences.apply(one), name));
             }
         }
-        changes.sort(
-                Comparator.comparing(change -> change.difference.observable().category()));
+        
         return changes;
     }
 

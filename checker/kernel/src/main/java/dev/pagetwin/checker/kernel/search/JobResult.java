@@ -23,6 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param transitions each with the kernel code that its call ran
  * @param leads the calls of whole programs, each with the code that it was the first of its program to run
  * @param changedRaces those whose outcome the base cannot have
+ * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
  * @param branches the outcomes of those that the patch has changed; those of the base have negative numbers
  */
@@ -32,7 +33,7 @@ public record JobResult(
         List<Schedule> schedules,
         List<ChangedRace> changedRaces,
         List<Replayed> replayed,
-        List<Failed> failures,
+        List<Failed> failures, List<String> errors,
         BitSet coverage,
         Set<Trace.Branch> branches,
         Statistics statistics) {
@@ -45,7 +46,7 @@ public record JobResult(
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
-                new BitSet(),
+                new ArrayList<>(), new BitSet(),
                 new LinkedHashSet<>(),
                 new Statistics());
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.stop.Stop;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -93,7 +94,8 @@ for (Running next; running.size() < window && (next = plan()) != null; ) {
             corpus.add(result);
             account.strategy.learn(oldest.job, result);
             long cost = result.statistics().get(Statistics.STEPS) + listener.take(account.strategy.name(), result);
-            account.running--;
+            if (!result.errors().isEmpty()) { throw new GuestException(result.errors().get(0)); }
+account.running--;
             account.tests += result.statistics().get(account.strategy.name().unit() + "s");
             account.spent += cost;
             spent += cost;

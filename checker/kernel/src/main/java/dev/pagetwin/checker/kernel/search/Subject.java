@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import java.util.Objects;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -56,7 +57,7 @@ public final class Subject {
     /** Goes to the state after a program. The second time that costs only a restore. */
     public Outcome enter(Program path) {
         Outcome outcome = runner.pauseAfter(null, path);
-        if (!path.equals(entered) || !outcome.paused()) {
+        if (!Objects.equals(path, entered) || !outcome.paused()) {
             entered = path;
             instructions += 2 * Budget.REQUEST_INSTRUCTIONS;
             counted(outcome);

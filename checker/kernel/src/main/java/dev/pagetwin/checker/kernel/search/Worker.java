@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
@@ -54,9 +55,10 @@ public final class Worker implements Stop {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
-            count(Statistics.STEPS, Budget.JOB_OVERHEAD + steps());
-            return result;
-        }
+            count(Statistics.STEPS, Budget.JOB_OVERHEAD + steps()); } catch (GuestException e) {
+if (result.failures().isEmpty()) { throw e; }
+result.errors().add(String.valueOf(e.getMessage())); }
+return result;
     }
 
     private void addOldBranches(Outcome outcome) {

@@ -211,11 +211,9 @@ public final class AddressSpace {
         Set<Range> windows = new LinkedHashSet<>();
         for (int mm : processes()) {
             windows.add(folio(mm));
-            mapping.windows().stream()
-                    .map(va -> new Range(mm, va, mapping.size()))
-                    .filter(window ->
-                            samples(window).stream().anyMatch(page -> vma(page).mapped()))
-                    .forEach(windows::add);
+            for (int va : mapping.windows()) {
+Range window = new Range(mm, va, mapping.size());
+if (samples(window).stream().anyMatch(page -> vma(page).mapped())) { windows.add(window); } }
         }
         return List.copyOf(windows);
     }
