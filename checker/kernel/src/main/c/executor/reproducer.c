@@ -242,25 +242,25 @@ static long read_term(const struct term *term)
 	return 0;
 }
 
-static long read_gauge(const struct gauge *gauge)
+static long read_leak_counter(const struct leak_counter *counter)
 {
 	long sum = 0;
 
-	for (const struct term *term = gauge->terms; term->factor; term++)
+	for (const struct term *term = counter->terms; term->factor; term++)
 		sum += term->factor * read_term(term);
 	return sum;
 }
 
-static void check_leak(const struct gauge *gauge)
+static void check_leak(const struct leak_counter *counter)
 {
-	long before = read_gauge(gauge);
+	long before = read_leak_counter(counter);
 
 	for (int round = 0; round < LEAK_ROUNDS; round++) {
 		long after;
 
 		run_round();
-		after = read_gauge(gauge);
-		print(1, "# %s: %d -> %d\n", gauge->name, (int)before, (int)after);
+		after = read_leak_counter(counter);
+		print(1, "# %s: %d -> %d\n", counter->name, (int)before, (int)after);
 		if (after <= before)
 			return;
 		before = after;
@@ -284,7 +284,7 @@ void start(u64 *stack)
 	run_round();
 	if (!judged_runs)
 		conclude("ok", *run->abandoned ? run->abandoned : "no run reached a check");
-	for (const struct gauge *gauge = gauges; gauge->name; gauge++)
-		check_leak(gauge);
+	for (const struct leak_counter *counter = leak_counters; counter->name; counter++)
+		check_leak(counter);
 	conclude("ok", test.blind_spot);
 }

@@ -23,7 +23,7 @@ struct check {
 #define VALUES(...) (const long[]){ __VA_ARGS__ }, sizeof((long[]){ __VA_ARGS__ }) / sizeof(long)
 
 /* An amount that must not grow: a sum of numbers, each after a key at the start of a word. */
-struct gauge {
+struct leak_counter {
 	const char *name;
 	struct term {
 		int factor;

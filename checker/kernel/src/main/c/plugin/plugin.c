@@ -69,7 +69,7 @@ static u32 reached_count, reported_count;
 static struct request request;
 static struct call calls[MAX_CALLS];
 /* One bit for each instruction of a changed line. */
-static u8 marks[TEXT_INSTRUCTIONS / 8];
+static u8 changed_code[TEXT_INSTRUCTIONS / 8];
 /* The last stays empty. */
 static struct setting settings[MAX_SETTINGS + 1];
 static int booted;
@@ -308,7 +308,7 @@ static void on_stall(unsigned int cpu, void *unused)
 
 static int is_marked(u32 instruction)
 {
-	return marks[instruction % TEXT_INSTRUCTIONS / 8] >> instruction % 8 & 1;
+	return changed_code[instruction % TEXT_INSTRUCTIONS / 8] >> instruction % 8 & 1;
 }
 
 /* The first marked instruction of a block, or 0. */
@@ -630,7 +630,7 @@ int qemu_plugin_install(u64 id, const struct machine *machine, int argc, char **
 
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
 	receive(&size, sizeof(size));
-	receive(marks, size);
+	receive(changed_code, size);
 	receive(&size, sizeof(size));
 	receive(settings, size);
 	cpus = machine->cpus;

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.linux.options.KernelOptions;
-import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
+import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.run.PresetSelection;
+import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
 import picocli.CommandLine;
@@ -89,7 +89,8 @@ final class ListCommand extends Command {
 
     private Catalog observedStates() {
         try (ProgressReporter progress = progressReporter("list");
-                Runner runner = new Runner(kernel.prepare(cache.cache(), this, progress).vm())) {
+                Runner runner =
+                        new Runner(kernel.prepare(cache.cache(), this, progress).vm())) {
             return StateList.observed(runner, progress);
         } catch (Runner.Crash e) {
             throw new Unsupported("INCONCLUSIVE: the kernel crashed with no program running");

@@ -96,6 +96,8 @@ final class StateList {
         }
         Program program = space.program(space.observation(false)).then(space.readBack());
         Outcome outcome = runner.pauseAfter(null, program);
-        return outcome.paused() ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages() : List.of();
+        return outcome.paused()
+                ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages()
+                : List.of();
     }
 }

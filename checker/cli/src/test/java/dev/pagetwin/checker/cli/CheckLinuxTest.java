@@ -333,7 +333,8 @@ class CheckLinuxTest {
     @Test
     void reportOfASearchLeavesOutACrashOfTheBase() throws IOException {
         Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
-        Ran ran = linux.run(directory, "explore", "--patch=series.mbox", "--state=default", "--out=new", "--html=report");
+        Ran ran =
+                linux.run(directory, "explore", "--patch=series.mbox", "--state=default", "--out=new", "--html=report");
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())

@@ -140,8 +140,8 @@ class SparkCommandsTest {
                 "--cache=" + temp,
                 "--out=" + temp,
                 "--counterexamples=" + caught);
-        Ran here =
-                Dev.run(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local"))).toArray());
+        Ran here = Dev.run(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
+                .toArray());
         assertThat(here.out()).contains("FAIL: WARNING in made_up");
         assertThat(Dev.run(
                         Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
@@ -152,8 +152,8 @@ class SparkCommandsTest {
     @Test
     void aKernelHasTheSameStates() throws IOException {
         FakeCache.fill(temp, "lost-data on fork, exit, read");
-        List<String> explore =
-                List.of("explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
+        List<String> explore = List.of(
+                "explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
         FakeVmServer server = new FakeVmServer(temp);
         try (server) {
             Ran here = Dev.run(explore.toArray());

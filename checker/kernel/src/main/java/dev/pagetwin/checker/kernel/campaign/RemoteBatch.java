@@ -55,7 +55,9 @@ record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) i
         for (int attempt = 1; ; attempt++) {
             try {
                 JobResult result = stop.requested() ? JobResult.empty() : shipment.run(job, stop);
-if (result.errors().isEmpty() || attempt == ATTEMPTS) { return new Reply(result, "", null); }
+                if (result.errors().isEmpty() || attempt == ATTEMPTS) {
+                    return new Reply(result, "", null);
+                }
             } catch (Runner.Crash crash) {
                 return new Reply(null, "", crash.failure());
             } catch (IOException | SetupException e) {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.compare;
 
-import java.util.function.BiFunction;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -112,7 +112,10 @@ public record Change(
      * @param lasting gives the differences of a transition that do not depend on timing. It is slow.
      */
     static List<Change> group(
-            Capabilities kernel, List<Transition> transitions, BiFunction<Transition, String, Transition> simplified, Function<Transition, List<Difference>> lasting) {
+            Capabilities kernel,
+            List<Transition> transitions,
+            BiFunction<Transition, String, Transition> simplified,
+            Function<Transition, List<Difference>> lasting) {
         List<Transition> left = new ArrayList<>(transitions);
         Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
         Function<Transition, List<Difference>> differences = one -> confirmed.getOrDefault(one, one.differences());
@@ -135,18 +138,20 @@ public record Change(
             }
             if (!members.isEmpty()) {
                 Transition simpler = simplified.apply(members.get(0), name);
-Transition example = has(confirmed.computeIfAbsent(simpler, lasting), name) ? simpler : members.get(0);
-changes.add(of(kernel, name, example, members, differences));
+                Transition example = has(confirmed.computeIfAbsent(simpler, lasting), name) ? simpler : members.get(0);
+                changes.add(of(kernel, name, example, members, differences));
                 left.removeIf(one -> has(differences.apply(one), name));
             }
         }
-        
+
         return changes;
     }
 
     private static Change of(
             Capabilities kernel,
-            String name, Transition example, List<Transition> members,
+            String name,
+            Transition example,
+            List<Transition> members,
             Function<Transition, List<Difference>> differences) {
         Difference shown = differences.apply(example).stream()
                 .filter(one -> one.observable().name().equals(name))

@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.kernel.compare;
 
-import dev.pagetwin.checker.kernel.state.Dimension;
-import dev.pagetwin.checker.kernel.state.StartState;
-import dev.pagetwin.checker.kernel.search.JobResult;
-import dev.pagetwin.checker.kernel.search.Worker;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.state.StartStates;
-import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Visit;
+import dev.pagetwin.checker.kernel.search.Worker;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.triage.Disturbance;
 import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -50,13 +50,14 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
         try (Runner tested = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
             Worker worker = new Worker(corpus.kernels(), stop);
-Pair pair = new Pair(kernel, corpus.valid(), tested, base);
+            Pair pair = new Pair(kernel, corpus.valid(), tested, base);
             int[] timed = {0};
-            List<Change> changes = Change.group(kernel, transitions, (one, name) -> pair.simplified(one, name, worker), one -> {
-                List<Difference> lasting = stop.requested() ? List.of() : pair.lasting(one);
-                timed[0] += lasting.size() < one.differences().size() && !stop.requested() ? 1 : 0;
-                return lasting;
-            });
+            List<Change> changes =
+                    Change.group(kernel, transitions, (one, name) -> pair.simplified(one, name, worker), one -> {
+                        List<Difference> lasting = stop.requested() ? List.of() : pair.lasting(one);
+                        timed[0] += lasting.size() < one.differences().size() && !stop.requested() ? 1 : 0;
+                        return lasting;
+                    });
             // An observable that differs without a race differs in races too, which says nothing new.
             Set<String> known = new HashSet<>();
             changes.forEach(change -> known.addAll(change.names()));
@@ -73,17 +74,26 @@ Pair pair = new Pair(kernel, corpus.valid(), tested, base);
     }
 
     private record Pair(Capabilities kernel, StartStates valid, Runner tested, Runner base) {
-/** The same calls from a start state with as many defaults as leave an observable different. */
-Transition simplified(Transition example, String name, Worker worker) {
-tested.close(); base.close();
-Transition best = example;
-for (Dimension.Value value : StartState.DEFAULT.values()) {
-StartState start = valid.vary(best.from().start(), List.of(value));
-if (start != null && start.toString().length() < best.from().start().toString().length()) {
-Visit.Plan plan = new Visit.Plan(new State(start, best.from().moves()), List.of(best.move()), Visit.Checks.COMPARE);
-for (JobResult.Made made : worker.run(new Visit.Tour(List.of(plan), Budget.JOB)).transitions()) {
-best = Change.has(made.transition().differences(), name) ? made.transition() : best; } } }
-return best; }
+        /** The same calls from a start state with as many defaults as leave an observable different. */
+        Transition simplified(Transition example, String name, Worker worker) {
+            tested.close();
+            base.close();
+            Transition best = example;
+            for (Dimension.Value value : StartState.DEFAULT.values()) {
+                StartState start = valid.vary(best.from().start(), List.of(value));
+                if (start != null
+                        && start.toString().length()
+                                < best.from().start().toString().length()) {
+                    Visit.Plan plan = new Visit.Plan(
+                            new State(start, best.from().moves()), List.of(best.move()), Visit.Checks.COMPARE);
+                    for (JobResult.Made made : worker.run(new Visit.Tour(List.of(plan), Budget.JOB))
+                            .transitions()) {
+                        best = Change.has(made.transition().differences(), name) ? made.transition() : best;
+                    }
+                }
+            }
+            return best;
+        }
 
         List<Difference> lasting(Transition transition) {
             List<Difference> lasting = new ArrayList<>(transition.differences());

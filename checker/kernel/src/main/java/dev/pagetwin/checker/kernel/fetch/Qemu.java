@@ -71,7 +71,7 @@ final class Qemu {
         ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL.forEach(code::putInt);
         Files.write(vm.image(), code.array());
-        // The plugin reads the marks, and reports its coverage when QEMU ends.
+        // The plugin reads the changed instructions, and reports its coverage when QEMU ends.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
         command.addAll(vm.confinedCommand());
         // QEMU opens the console by name, and here stderr is a file outside the sandbox.

@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 /**
  * What a settled kernel with no program running has allocated, read from /proc and /sys.
  *
- * @param gauges amounts by name; 0 if this kernel does not report one
+ * @param counters amounts by name; 0 if this kernel does not report one
  * @param vmstat the events that a summary reports
  */
-public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
+public record Usage(Map<String, Long> counters, Map<String, Long> vmstat) {
     public static final List<String> EVENTS = List.of("pgfault", "pswpout", "pswpin", "zswpout", "pgmigrate_success");
 
     /** Of a kernel that has crashed. */
@@ -28,37 +28,37 @@ public record Usage(Map<String, Long> gauges, Map<String, Long> vmstat) {
         Map<String, String> texts = new HashMap<>();
         UnaryOperator<String> once = path ->
                 texts.computeIfAbsent(path, any -> " " + file.apply(path).replace('\n', ' '));
-        Map<String, Long> gauges = new LinkedHashMap<>();
-        boolean slabs = !file.apply(Gauge.SLAB_DEBUGGING).startsWith("0");
-        for (Gauge gauge : Gauge.all(pageSize)) {
+        Map<String, Long> counters = new LinkedHashMap<>();
+        boolean slabs = !file.apply(LeakCounter.SLAB_DEBUGGING).startsWith("0");
+        for (LeakCounter counter : LeakCounter.all(pageSize)) {
             // Where slabs cannot be counted, KASAN may be allocating pages of its own.
-            if (gauge.name().equals(Gauge.UNACCOUNTED)
-                    ? slabs && !once.apply(Gauge.BRD_PAGES).isBlank()
-                    : slabs || !gauge.slab()) {
-                gauges.put(
-                        gauge.name(),
-                        gauge.terms().stream()
+            if (counter.name().equals(LeakCounter.UNACCOUNTED)
+                    ? slabs && !once.apply(LeakCounter.BRD_PAGES).isBlank()
+                    : slabs || !counter.slab()) {
+                counters.put(
+                        counter.name(),
+                        counter.terms().stream()
                                 .mapToLong(term -> term.factor() * number(once.apply(term.path()), term.key()))
                                 .sum());
             }
         }
         String vmstat = once.apply("/proc/vmstat");
         return new Usage(
-                gauges,
+                counters,
                 EVENTS.stream().collect(Collectors.toMap(event -> event, event -> number(vmstat, event + " "))));
     }
 
-    /** The gauges that have grown, and the events that have happened. */
+    /** The leak counters that have grown, and the events that have happened. */
     public Usage since(Usage before) {
         Map<String, Long> events = new HashMap<>(vmstat);
         events.replaceAll((event, count) -> count - before.vmstat.getOrDefault(event, count));
         return new Usage(growthSince(before), events);
     }
 
-    /** The gauges that are higher than before, with the difference. */
+    /** The leak counters that are higher than before, with the difference. */
     public Map<String, Long> growthSince(Usage before) {
         Map<String, Long> growth = new LinkedHashMap<>();
-        gauges.forEach((name, value) -> growth.put(name, value - before.gauges.getOrDefault(name, value)));
+        counters.forEach((name, value) -> growth.put(name, value - before.counters.getOrDefault(name, value)));
         growth.values().removeIf(difference -> difference <= 0);
         return growth;
     }

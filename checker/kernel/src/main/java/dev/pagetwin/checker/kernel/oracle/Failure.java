@@ -9,11 +9,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * One way in which a kernel violated the specification.
  *
- * @param subject the function that crashed, the gauge that leaked, or the gist of another report; else empty
+ * @param subject the function that crashed, the leak counter that leaked, or the gist of another report; else empty
  * @param call the call at which it showed, from 1; 0 if it showed before or after the calls
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value, if a process observed one
- * @param amount what each run leaks, in the unit of the gauge; else 0
+ * @param amount what each run leaks, in the unit of the leak counter; else 0
  */
 public record Failure(
         Kind kind,

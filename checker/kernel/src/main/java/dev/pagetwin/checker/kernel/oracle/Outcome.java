@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A program, what the guest reported, and the specification's judgement.
  *
  * @param judged the number of calls that were judged
- * @param failures at most one of a call, and then a crash or a leak for each gauge that grew
+ * @param failures at most one of a call, and then a crash or a leak for each leak counter that grew
  * @param abandoned why the rest was not judged although nothing failed, or null
  */
 public record Outcome(
@@ -169,7 +169,7 @@ public record Outcome(
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
             return null;
         }
-        // Released kernels leak reservations, which the gauges report.
+        // Released kernels leak reservations, which the leak counters report.
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == -ENOMEM) {
             return "the hugetlb pool ran out";
         }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Capabilities.Reason;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.spec.syscall.Arg;
@@ -35,7 +35,7 @@ public final class Probe {
         runner.reset(PLAIN);
         Vm vm = runner.vm();
         String release = vm.read("/proc/sys/kernel/osrelease").text().strip();
-        boolean countsSlabs = vm.read(Gauge.SLAB_DEBUGGING).text().startsWith("1");
+        boolean countsSlabs = vm.read(LeakCounter.SLAB_DEBUGGING).text().startsWith("1");
         Capabilities found = new Capabilities(release, vm.pageSize(), new TreeMap<>(), countsSlabs);
         for (Feature feature : CallTable.features()) {
             Reason reason = doubted.test(feature) || feature == Feature.ZRAM || feature == Feature.BRD

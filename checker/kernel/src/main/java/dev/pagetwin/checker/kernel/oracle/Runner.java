@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.oracle;
 
-import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.kernel.observe.Usage;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -30,7 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every method may throw {@link Crash} and {@link GuestException}.
  */
 public final class Runner implements AutoCloseable {
-    /** How often a gauge must have grown. A cache fills once or a few times, and a leak keeps growing. */
+    /** How often a leak counter must have grown. A cache fills once or a few times, and a leak keeps growing. */
     public static final int LEAK_READINGS = 6;
 
     /** Enough to pick a suspect, or while shrinking. */
@@ -45,7 +45,7 @@ public final class Runner implements AutoCloseable {
      */
     private static final int RUNS_PER_LATE_READING = 3;
 
-    /** What a reading of the gauges and the start of a program cost, in calls. */
+    /** What a reading of the leak counters and the start of a program cost, in calls. */
     private static final int READING_COST = 30;
 
     private static final int START_COST = 5;
@@ -64,7 +64,7 @@ public final class Runner implements AutoCloseable {
     /** By {@link #bootSettings}; the one that was used last comes last. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
-    /** The gauges after a setup alone. */
+    /** The leak counters after a setup alone. */
     private final Map<Call, Usage> references = new HashMap<>();
 
     /** Hundreds of calls follow one path, which is judged once. */
@@ -96,9 +96,9 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The gauges of a kernel that has finished its deferred work, or their growth.
+     * The leak counters of a kernel that has finished its deferred work, or their growth.
      *
-     * @param crash what it reported in that work, or null. Then there are no gauges.
+     * @param crash what it reported in that work, or null. Then there are no leak counters.
      * @param ran if a program crashed the kernel, those since the initial state up to that one; else empty
      */
     public record Reading(Usage usage, @Nullable Failure crash, List<Program> ran) {
@@ -260,10 +260,10 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs programs with every oracle. They have leaked if they leave a gauge higher than a setup alone does, and
+     * Runs programs with every oracle. They have leaked if they leave a leak counter higher than a setup alone does, and
      * the repetitions raise it again.
      *
-     * @param readings how often a gauge must have grown, at least 2
+     * @param readings how often a leak counter must have grown, at least 2
      */
     public Outcome check(List<Program> earlier, Program program, int readings) {
         List<Program> all = Stream.concat(earlier.stream(), Stream.of(program)).toList();
@@ -276,7 +276,7 @@ public final class Runner implements AutoCloseable {
         if (crash != null) {
             return outcome.alsoFailing(List.of(crash.afterTheCalls()));
         }
-        return outcome.alsoFailing(leaks(growth.usage().gauges()));
+        return outcome.alsoFailing(leaks(growth.usage().counters()));
     }
 
     /** The instructions that run in the boot, in some programs and in the deferred work after them. */
@@ -294,9 +294,9 @@ public final class Runner implements AutoCloseable {
         return ran;
     }
 
-    /** What programs have added to the gauges, when they have just run from the initial state. It picks suspects. */
+    /** What programs have added to the leak counters, when they have just run from the initial state. It picks suspects. */
     public Reading growthNow(List<Program> programs) {
-        return growth(programs, BATCH_READINGS, Gauge::holdsCaches);
+        return growth(programs, BATCH_READINGS, LeakCounter::holdsCaches);
     }
 
     /** The same for programs that have yet to run. */
@@ -305,8 +305,8 @@ public final class Runner implements AutoCloseable {
         return crashed == null ? growthNow(programs) : crashed;
     }
 
-    /** Runs programs from the initial state, and returns those after which one of these gauges rose or the kernel crashed. */
-    public List<Program> suspects(List<Program> programs, Set<? extends String> gauges) {
+    /** Runs programs from the initial state, and returns those after which one of these leak counters rose or the kernel crashed. */
+    public List<Program> suspects(List<Program> programs, Set<? extends String> counters) {
         List<Program> suspects = new ArrayList<>();
         Usage before = reference(undoing(programs.get(0).setup()));
         reset(programs.get(0).setup());
@@ -316,7 +316,7 @@ public final class Runner implements AutoCloseable {
                 suspects.add(program);
                 break;
             }
-            if (!Collections.disjoint(reading.usage().growthSince(before).keySet(), gauges)) {
+            if (!Collections.disjoint(reading.usage().growthSince(before).keySet(), counters)) {
                 suspects.add(program);
             }
             before = reading.usage();
@@ -324,7 +324,7 @@ public final class Runner implements AutoCloseable {
         return suspects;
     }
 
-    /** Repeats the programs for as long as a {@code doubted} gauge keeps growing, and keeps the least growth. */
+    /** Repeats the programs for as long as a {@code doubted} leak counter keeps growing, and keeps the least growth. */
     private Reading growth(List<Program> programs, int readings, Predicate<String> doubted) {
         Call last = programs.get(programs.size() - 1).setup();
         // The first use of zswap creates its pool.
@@ -335,8 +335,8 @@ public final class Runner implements AutoCloseable {
         }
         boolean stateKept = references.containsKey(plain);
         Usage growth = reading.usage().since(reference(plain));
-        Map<String, Long> least = growth.gauges();
-        least.keySet().removeIf(gauge -> !Gauge.countsWith(gauge, last));
+        Map<String, Long> least = growth.counters();
+        least.keySet().removeIf(counter -> !LeakCounter.countsWith(counter, last));
         int done = 1;
         for (int n = 2; n <= readings && least.keySet().stream().anyMatch(doubted); n++) {
             if (n == 2) {
@@ -357,7 +357,7 @@ public final class Runner implements AutoCloseable {
             }
             Map<String, Long> more = reading.usage().growthSince(before);
             least.keySet().retainAll(more.keySet());
-            least.replaceAll((gauge, amount) -> Math.min(amount, more.getOrDefault(gauge, amount)));
+            least.replaceAll((counter, amount) -> Math.min(amount, more.getOrDefault(counter, amount)));
         }
         return new Reading(growth, null);
     }
@@ -394,17 +394,17 @@ public final class Runner implements AutoCloseable {
 
     private List<Failure> leaks(Map<String, Long> growth) {
         int pageSize = vm().pageSize();
-        return Gauge.all(pageSize).stream()
-                .filter(gauge -> growth.containsKey(gauge.name()))
-                .map(gauge -> {
-                    long amount = growth.getOrDefault(gauge.name(), 0L);
-                    String message = "each run leaves " + gauge.more(amount, pageSize);
-                    return new Failure(Failure.Kind.LEAK, gauge.name(), 0, message, "", null, amount);
+        return LeakCounter.all(pageSize).stream()
+                .filter(counter -> growth.containsKey(counter.name()))
+                .map(counter -> {
+                    long amount = growth.getOrDefault(counter.name(), 0L);
+                    String message = "each run leaves " + counter.more(amount, pageSize);
+                    return new Failure(Failure.Kind.LEAK, counter.name(), 0, message, "", null, amount);
                 })
                 .toList();
     }
 
-    /** The gauges with no program: after a setup alone. */
+    /** The leak counters with no program: after a setup alone. */
     private Usage reference(Call plain) {
         Usage usage = references.get(plain);
         if (usage == null) {

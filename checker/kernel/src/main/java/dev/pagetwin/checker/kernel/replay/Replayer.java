@@ -2,7 +2,7 @@ package dev.pagetwin.checker.kernel.replay;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -78,8 +78,8 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     private Result passed(KernelCex cex, Outcome outcome, String varied) {
         String abandoned = outcome.abandoned();
         if (!kernel.countsSlabs()
-                && Gauge.named(cex.finding().failure().subject(), cex.pageSize())
-                        .filter(Gauge::slab)
+                && LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
+                        .filter(LeakCounter::slab)
                         .isPresent()) {
             return new Result(Verdict.SKIP, NO_SLABS);
         }

@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.state.Dimension;
-import java.util.stream.Stream;
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.search.Corpus.Distance;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -31,7 +31,7 @@ public final class Agenda {
             this.entry = entry;
             sites.add(reach.differs() ? "differs" : entry.distance());
             sites.addAll(reach.sites());
-sites.add(List.of(entry.distance(), reach.path()));
+            sites.add(List.of(entry.distance(), reach.path()));
         }
     }
 
@@ -52,9 +52,11 @@ sites.add(List.of(entry.distance(), reach.path()));
     }
 
     /** Null if no entry is due. */
-    public @Nullable Turn next() { return next(any -> true); }
+    public @Nullable Turn next() {
+        return next(any -> true);
+    }
 
-private @Nullable Turn next(Predicate<Transition> fits) {
+    private @Nullable Turn next(Predicate<Transition> fits) {
         update();
         Distance horizon = corpus.horizon();
         List<Item> from = turns++ % 2 == 0
@@ -66,7 +68,8 @@ private @Nullable Turn next(Predicate<Transition> fits) {
                         .map(Map.Entry::getValue)
                         .orElse(items);
         Item best = from.stream()
-                .filter(item -> item.entry.distance().compareTo(horizon) <= 0 && fits.test(item.entry.transition())) .min(Comparator.comparingInt(this::priority))
+                .filter(item -> item.entry.distance().compareTo(horizon) <= 0 && fits.test(item.entry.transition()))
+                .min(Comparator.comparingInt(this::priority))
                 .orElse(null);
         if (best == null) {
             return null;
@@ -90,14 +93,17 @@ private @Nullable Turn next(Predicate<Transition> fits) {
     }
 
     /** The same, of those that have the value of the first in one dimension. */
-public List<Transition> nextAlike(int count, String dimension) {
-List<Transition> some = next(1);
-for (int i = 1; i < count && !some.isEmpty(); i++) {
-Dimension.Value value = some.get(0).from().start().get(dimension);
-Stream.ofNullable(next(one -> one.from().start().values().contains(value))).forEach(turn -> some.add(turn.transition)); }
-return some; }
+    public List<Transition> nextAlike(int count, String dimension) {
+        List<Transition> some = next(1);
+        for (int i = 1; i < count && !some.isEmpty(); i++) {
+            Dimension.Value value = some.get(0).from().start().get(dimension);
+            Stream.ofNullable(next(one -> one.from().start().values().contains(value)))
+                    .forEach(turn -> some.add(turn.transition));
+        }
+        return some;
+    }
 
-/** How many entries have had no turn, of those that are worth one. */
+    /** How many entries have had no turn, of those that are worth one. */
     public long waiting() {
         update();
         Distance horizon = corpus.horizon();
@@ -123,9 +129,9 @@ return some; }
         return Short.MAX_VALUE * item.entry.distance().ordinal()
                 + item.entry.rank()
                 + item.turns
-+ transition.from().depth()
-+ (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
-- (transition.reach().differs() ? 2 : 0)
+                + transition.from().depth()
+                + (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
+                - (transition.reach().differs() ? 2 : 0)
                 + doublings(transition.steps() / 8)
                 + doublings(turnsByType[transition.move().type().ordinal()]);
     }

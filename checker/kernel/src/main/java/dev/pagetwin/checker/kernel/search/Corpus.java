@@ -48,14 +48,14 @@ public final class Corpus {
     private final Set<List<Object>> seen = new HashSet<>();
     private final Map<Distance, BitSet> code = new EnumMap<>(Distance.class);
     private final Map<Call, Distance> distances = new HashMap<>();
-    
-/** By the id of a value: how many calls that can reach the patch were made with it, and how many took each path. */
-private final int[] tries = new int[Dimension.VALUES.size()];
 
-private final Map<Integer, int[]> takenByPath = new HashMap<>();
-private final BitSet inChangedFunctions = new BitSet();
-private boolean entered;
-private boolean hit;
+    /** By the id of a value: how many calls that can reach the patch were made with it, and how many took each path. */
+    private final int[] tries = new int[Dimension.VALUES.size()];
+
+    private final Map<Integer, int[]> takenByPath = new HashMap<>();
+    private final BitSet inChangedFunctions = new BitSet();
+    private boolean entered;
+    private boolean hit;
     private boolean changesBehaviour;
 
     /** A search that is {@code indexing} wants only the code that calls run. */
@@ -114,13 +114,18 @@ private boolean hit;
             distances.merge(one.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (!one.idle() && distance(one.move()) != Distance.FAR) {
-int[] taken = distance == Distance.FAR ? new int[tries.length] : takenWith(one);
-for (Dimension.Value value : one.from().start().values()) { tries[value.id()]++; taken[value.id()]++; } }
-hit |= one.ranPatch();
-entered |= one.ranPatch() || one.reach().context() != 0;
+            int[] taken = distance == Distance.FAR ? new int[tries.length] : takenWith(one);
+            for (Dimension.Value value : one.from().start().values()) {
+                tries[value.id()]++;
+                taken[value.id()]++;
+            }
+        }
+        hit |= one.ranPatch();
+        entered |= one.ranPatch() || one.reach().context() != 0;
         changesBehaviour |= differs && one.ranPatch();
         boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
-        int rank = one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, ran, newCode);
+        int rank =
+                one.reach().context() == 0 && !one.ranPatch() && !differs ? newCode ? 0 : -1 : rank(one, ran, newCode);
         if (rank >= 0) {
             // Any difference in the many calls that an idle transition stands for gives it a new path.
             entries.add(new Entry(one, distance, rank + (one.idle() ? 2 : 0)));
@@ -145,8 +150,13 @@ entered |= one.ranPatch() || one.reach().context() != 0;
             newValueForType |= isNew(path, value, kind.type());
         }
         return List.of(
-                        isNew(path) | newDifference | (newCode && ran.within(kernels.patch().functions()).addTo(inChangedFunctions)),
-isNew(path, kind.type()), isNew(path, reach.context()),
+                        isNew(path)
+                                | newDifference
+                                | (newCode
+                                        && ran.within(kernels.patch().functions())
+                                                .addTo(inChangedFunctions)),
+                        isNew(path, kind.type()),
+                        isNew(path, reach.context()),
                         newCode | isNew(path, kind) | newValue,
                         isNew(path, reach.context(), kind.type()) | newValueForType)
                 .indexOf(true);
@@ -187,14 +197,17 @@ isNew(path, kind.type()), isNew(path, reach.context()),
     }
 
     /** An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed 1. */
-public double keepsPath(Transition one, Dimension.Value other) {
-int[] taken = takenWith(one);
-int own = one.from().start().values().get(other.dimension()).id();
-return (taken[other.id()] + 0.5) / (tries[other.id()] * (taken[own] + 1.0) / (tries[own] + 1) + 0.5); }
+    public double keepsPath(Transition one, Dimension.Value other) {
+        int[] taken = takenWith(one);
+        int own = one.from().start().values().get(other.dimension()).id();
+        return (taken[other.id()] + 0.5) / (tries[other.id()] * (taken[own] + 1.0) / (tries[own] + 1) + 0.5);
+    }
 
-private int[] takenWith(Transition one) { return takenByPath.computeIfAbsent(one.reach().path(), any -> new int[tries.length]); }
+    private int[] takenWith(Transition one) {
+        return takenByPath.computeIfAbsent(one.reach().path(), any -> new int[tries.length]);
+    }
 
-public boolean made(State from, Move move) {
+    public boolean made(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
 

@@ -33,7 +33,8 @@ public record JobResult(
         List<Schedule> schedules,
         List<ChangedRace> changedRaces,
         List<Replayed> replayed,
-        List<Failed> failures, List<String> errors,
+        List<Failed> failures,
+        List<String> errors,
         BitSet coverage,
         Set<Trace.Branch> branches,
         Statistics statistics) {
@@ -46,7 +47,8 @@ public record JobResult(
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
-                new ArrayList<>(), new BitSet(),
+                new ArrayList<>(),
+                new BitSet(),
                 new LinkedHashSet<>(),
                 new Statistics());
     }

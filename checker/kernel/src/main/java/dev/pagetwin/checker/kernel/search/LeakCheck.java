@@ -71,7 +71,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     /** Finds the programs that have raised a leak counter or caused a late crash. */
     private static void locate(Worker worker, List<Program> programs, Runner.Reading growth) {
         Runner runner = worker.tested().runner();
-        Set<String> raised = Set.copyOf(growth.usage().gauges().keySet());
+        Set<String> raised = Set.copyOf(growth.usage().counters().keySet());
         Failure crash = growth.crash();
         List<Program> ran = growth.ran();
         if (crash != null && !ran.isEmpty()) {

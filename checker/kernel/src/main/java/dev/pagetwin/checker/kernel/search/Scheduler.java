@@ -80,8 +80,8 @@ public final class Scheduler {
         while (spent < limit && !listener.requested()) {
             listener.progress(spent, limit);
             // Towards the end it plans only what will still run.
-long window = Math.min(Budget.window(spent), 1 + (limit - spent) / Budget.JOB / 2);
-for (Running next; running.size() < window && (next = plan()) != null; ) {
+            long window = Math.min(Budget.window(spent), 1 + (limit - spent) / Budget.JOB / 2);
+            for (Running next; running.size() < window && (next = plan()) != null; ) {
                 running.add(next);
                 engine.submit(next.job);
             }
@@ -94,8 +94,10 @@ for (Running next; running.size() < window && (next = plan()) != null; ) {
             corpus.add(result);
             account.strategy.learn(oldest.job, result);
             long cost = result.statistics().get(Statistics.STEPS) + listener.take(account.strategy.name(), result);
-            if (!result.errors().isEmpty()) { throw new GuestException(result.errors().get(0)); }
-account.running--;
+            if (!result.errors().isEmpty()) {
+                throw new GuestException(result.errors().get(0));
+            }
+            account.running--;
             account.tests += result.statistics().get(account.strategy.name().unit() + "s");
             account.spent += cost;
             spent += cost;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.search;
 
-import java.util.Objects;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -12,6 +11,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;

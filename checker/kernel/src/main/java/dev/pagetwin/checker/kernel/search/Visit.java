@@ -144,8 +144,13 @@ public final class Visit {
                                 .isEmpty());
             }
         }
-        boolean doubted = Regression.possible(ours, idle ? 1 : index) && worker.base() != null && (!missed || !trace.code().within(worker.kernels().patch().changed()).isEmpty());
-Subject asked = ours.failure() != null || doubted ? worker.base() : null;
+        boolean doubted = Regression.possible(ours, idle ? 1 : index)
+                && worker.base() != null
+                && (!missed
+                        || !trace.code()
+                                .within(worker.kernels().patch().changed())
+                                .isEmpty());
+        Subject asked = ours.failure() != null || doubted ? worker.base() : null;
         Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
         result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
         add(

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.search;
 
-import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Slice;
+import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.stop.Stop;
@@ -55,10 +55,14 @@ public final class Worker implements Stop {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
-            count(Statistics.STEPS, Budget.JOB_OVERHEAD + steps()); } catch (GuestException e) {
-if (result.failures().isEmpty()) { throw e; }
-result.errors().add(String.valueOf(e.getMessage())); }
-return result;
+            count(Statistics.STEPS, Budget.JOB_OVERHEAD + steps());
+        } catch (GuestException e) {
+            if (result.failures().isEmpty()) {
+                throw e;
+            }
+            result.errors().add(String.valueOf(e.getMessage()));
+        }
+        return result;
     }
 
     private void addOldBranches(Outcome outcome) {

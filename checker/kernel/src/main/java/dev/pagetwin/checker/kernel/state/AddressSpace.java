@@ -212,8 +212,11 @@ public final class AddressSpace {
         for (int mm : processes()) {
             windows.add(folio(mm));
             for (int va : mapping.windows()) {
-Range window = new Range(mm, va, mapping.size());
-if (samples(window).stream().anyMatch(page -> vma(page).mapped())) { windows.add(window); } }
+                Range window = new Range(mm, va, mapping.size());
+                if (samples(window).stream().anyMatch(page -> vma(page).mapped())) {
+                    windows.add(window);
+                }
+            }
         }
         return List.copyOf(windows);
     }

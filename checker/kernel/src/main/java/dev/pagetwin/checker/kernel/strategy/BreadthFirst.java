@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.strategy;
 
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.search.Agenda;
@@ -24,6 +23,7 @@ import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,7 +79,9 @@ public final class BreadthFirst implements Strategy {
             Mechanism.VARY,
             Mechanism.FOLLOW,
             Mechanism.WIDEN,
-            Mechanism.COMPARE, Mechanism.PURSUE, Mechanism.SEED,
+            Mechanism.COMPARE,
+            Mechanism.PURSUE,
+            Mechanism.SEED,
             Mechanism.VARY,
             Mechanism.PRECEDE,
             Mechanism.PURSUE,
@@ -87,7 +89,8 @@ public final class BreadthFirst implements Strategy {
             Mechanism.WIDEN);
 
     /** Those that build an index. It needs the code of each call, and no read-back. */
-    public static final List<Mechanism> INDEX = List.of(Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.FOLLOW, Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.VARY);
+    public static final List<Mechanism> INDEX = List.of(
+            Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.FOLLOW, Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.VARY);
 
     private final Corpus corpus;
     private final Capabilities kernel;
@@ -151,7 +154,7 @@ public final class BreadthFirst implements Strategy {
         for (int i = 0; i < mechanisms.size(); i++) {
             Mechanism mechanism = mechanisms.get(turn++ % mechanisms.size());
             // The first use of each swap device looks like a leak, which takes further runs to refute.
-Job job = mechanism == Mechanism.CHECK_LEAKS
+            Job job = mechanism == Mechanism.CHECK_LEAKS
                     ? LeakCheck.of(agenda(mechanism).nextAlike(2 * STATES, "swap"), kernel)
                     : tour(plans(mechanism));
             if (job != null) {
@@ -165,12 +168,19 @@ Job job = mechanism == Mechanism.CHECK_LEAKS
     private List<Plan> plans(Mechanism mechanism) {
         return switch (mechanism) {
             case SEED -> seed();
-            case VARY -> around(mechanism, 2, one -> vary(one, List.of(one.reach().path(), one.move().type()), STATES / 2));
+            case VARY ->
+                around(
+                        mechanism,
+                        2,
+                        one -> vary(one, List.of(one.reach().path(), one.move().type()), STATES / 2));
             case PRECEDE -> around(mechanism, 1, this::precede);
             case FOLLOW -> around(mechanism, 1, this::follow);
             case PURSUE -> around(mechanism, 1, this::pursue);
             case COMPARE ->
-                around(mechanism, STATES / 2, one -> List.of(new Plan(one.from(), List.of(one.move()), Checks.COMPARE)));
+                around(
+                        mechanism,
+                        STATES / 2,
+                        one -> List.of(new Plan(one.from(), List.of(one.move()), Checks.COMPARE)));
             case WIDEN -> widen();
             case EXHAUST -> exhaust();
             case CHECK_LEAKS -> List.of();
@@ -224,7 +234,7 @@ Job job = mechanism == Mechanism.CHECK_LEAKS
     }
 
     /** With so many of the values that were tried least in a context. */
-private List<Plan> vary(Transition one, Object context, int count) {
+    private List<Plan> vary(Transition one, Object context, int count) {
         StartState start = one.from().start();
         List<Value> others = dice.shuffled(Dimension.VALUES);
         others.removeAll(start.values());
@@ -248,8 +258,8 @@ private List<Plan> vary(Transition one, Object context, int count) {
     /** The same call in another state, at times by the other process, and a few more that may reach the patch there. */
     private Plan again(Transition one, State state) {
         Move byOther = one.move().with(Arg.MM, one.call().mm() == 0 ? 1 : 0);
-Move move = dice.oneIn(3) && alphabet(state).all().contains(byOther) ? byOther : one.move();
-return plan(state, Stream.concat(Stream.of(move, one.move()), reaching(state, FEW_CALLS)), Checks.DIRECTED);
+        Move move = dice.oneIn(3) && alphabet(state).all().contains(byOther) ? byOther : one.move();
+        return plan(state, Stream.concat(Stream.of(move, one.move()), reaching(state, FEW_CALLS)), Checks.DIRECTED);
     }
 
     private List<Plan> follow(Transition one) {
@@ -276,7 +286,9 @@ return plan(state, Stream.concat(Stream.of(move, one.move()), reaching(state, FE
     }
 
     private List<Plan> pursue(Transition one) {
-if (dice.oneIn(2)) { return vary(one, Mechanism.PURSUE, 2 * STATES); }
+        if (dice.oneIn(2)) {
+            return vary(one, Mechanism.PURSUE, 2 * STATES);
+        }
         State after = one.after();
         List<Move> builders = offered(alphabet(after).builders());
         Stream<Move> any = offered(alphabet(after).all()).stream().limit(MANY_CALLS);
@@ -287,9 +299,15 @@ if (dice.oneIn(2)) { return vary(one, Mechanism.PURSUE, 2 * STATES); }
 
     /** With the calls that reach the patch; often with all, as long as a part of it has not been reached. */
     private List<Plan> widen() {
-        if (dice.oneIn(!corpus.kernels().directed() || corpus.entries().isEmpty() ? 1 : corpus.horizon() == Distance.FAR ? 2 : 10)) {
+        if (dice.oneIn(
+                !corpus.kernels().directed() || corpus.entries().isEmpty()
+                        ? 1
+                        : corpus.horizon() == Distance.FAR ? 2 : 10)) {
             State state = new State(nextStart());
-            return List.of(plan(state, Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS)), Checks.DIRECTED));
+            return List.of(plan(
+                    state,
+                    Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS)),
+                    Checks.DIRECTED));
         }
         return around(Mechanism.WIDEN, STATES, one -> List.of(again(one, towards(one, nextStart()))));
     }
@@ -333,7 +351,8 @@ if (dice.oneIn(2)) { return vary(one, Mechanism.PURSUE, 2 * STATES); }
 
     /** If no call runs the patch, it may have changed what they all work on, so all are read back. */
     private Plan plan(State state, Stream<Move> moves, Checks wanted) {
-        boolean undirected = !corpus.kernels().directed() || corpus.horizon() == Distance.FAR && !corpus.hit() && dice.oneIn(4);
+        boolean undirected =
+                !corpus.kernels().directed() || corpus.horizon() == Distance.FAR && !corpus.hit() && dice.oneIn(4);
         return new Plan(
                 state,
                 moves.distinct().filter(move -> !corpus.made(state, move)).toList(),

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.strategy;
 
-import java.util.LinkedHashMap;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.CallTable.Part;
@@ -38,6 +37,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,7 +88,8 @@ public final class Races implements Strategy {
 
     @Override
     public @Nullable Job next() {
-        Job job = switch (turn++ % 7) { case 1, 4 -> leakChecks.poll();
+        Job job = switch (turn++ % 7) {
+            case 1, 4 -> leakChecks.poll();
             case 2 -> comparisons.poll();
             case 5 -> rewards.poll();
             default -> null;
@@ -222,8 +223,8 @@ public final class Races implements Strategy {
     public void learn(Job job, JobResult result) {
         for (; read < corpus.entries().size(); read++) {
             Reach reach = corpus.entries().get(read).transition().reach();
-seen.add(List.of(reach.context(), 1));
-reach.sites().forEach(site -> seen.add(List.of(site)));
+            seen.add(List.of(reach.context(), 1));
+            reach.sites().forEach(site -> seen.add(List.of(site)));
         }
         if (job instanceof Sample sample) {
             ran.or(corpus.ranByCalls());

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.kernel.strategy;
 
-import java.util.Objects;
-import dev.pagetwin.checker.kernel.state.Dimension;
-import java.util.stream.IntStream;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
@@ -20,6 +17,7 @@ import dev.pagetwin.checker.kernel.search.Visit;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.state.StartState;
@@ -36,8 +34,10 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -86,9 +86,10 @@ public final class RandomPrograms implements Strategy {
             from.add(new State(dice.of(starts)));
         }
         // The first use of each swap device looks like a leak, which takes further runs to refute.
-List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
-from.replaceAll(state -> new State(Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
-// Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
+        List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
+        from.replaceAll(state -> new State(
+                Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
+        // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         int cpus = corpus.indexing()
                 ? 1
@@ -97,13 +98,19 @@ from.replaceAll(state -> new State(Objects.requireNonNullElse(corpus.valid().var
     }
 
     /** Most of the earlier calls do not matter, so the lead is first made after only the last few. */
-private static Job join(State lead) {
-List<Move> earlier = lead.before().moves();
-return new Visit.Tour(IntStream.of(1, 4, earlier.size()).map(count -> Math.max(0, earlier.size() - count)).distinct()
-.mapToObj(first -> new State(lead.start(), earlier.subList(first, earlier.size())))
-.map(state -> new Visit.Plan(state, List.of(lead.last()), Visit.Checks.DIRECTED)).toList(), Budget.JOB); }
+    private static Job join(State lead) {
+        List<Move> earlier = lead.before().moves();
+        return new Visit.Tour(
+                IntStream.of(1, 4, earlier.size())
+                        .map(count -> Math.max(0, earlier.size() - count))
+                        .distinct()
+                        .mapToObj(first -> new State(lead.start(), earlier.subList(first, earlier.size())))
+                        .map(state -> new Visit.Plan(state, List.of(lead.last()), Visit.Checks.DIRECTED))
+                        .toList(),
+                Budget.JOB);
+    }
 
-/** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
+    /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
     record Batch(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
         private record Start(State state, int calls) {}
 

@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.kernel.replay.Replayer;
 import dev.pagetwin.checker.kernel.search.Job;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -7,8 +9,6 @@ import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.kernel.replay.Replayer;
 import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Call;

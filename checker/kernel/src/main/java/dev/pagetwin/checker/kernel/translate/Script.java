@@ -92,7 +92,7 @@ final class Script {
         add(global(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
     }
 
-    /** Reads everything, and again after a trip through swap: a lost dirty bit or page flag shows only then. */
+    /** Reads everything, and again after a swap-out: a lost dirty bit or page flag shows only then. */
     void finish(boolean canReclaim) throws Untranslatable {
         everywhere(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
         everywhere(Call.of(CallType.READ), vma -> true);

@@ -42,7 +42,7 @@ public final class Bugs {
 
     /**
      * Adds the failure of a program that ran after others. Of several leaks it takes the first that is not known, since
-     * one leak often raises several gauges.
+     * one leak often raises several leak counters.
      *
      * @return its bug, or null if the program has passed
      */

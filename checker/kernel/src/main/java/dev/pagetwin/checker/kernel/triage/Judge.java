@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -29,7 +29,7 @@ public final class Judge {
     private final Runner tested;
     private final Capabilities kernel;
     private final @Nullable Runner base;
-    private final BitSet marks;
+    private final BitSet changedCode;
     private final List<Signature> baseline;
     private final Stop stop;
 
@@ -41,20 +41,20 @@ public final class Judge {
     /**
      * @param kernel the features of the kernel under test
      * @param base the kernel without the patch, or null
-     * @param marks the instructions of the patch; empty if they are not known
+     * @param changedCode the instructions of the patch; empty if they are not known
      * @param baseline known bugs. With a base they excuse no failure that repeats, and only tell when to ask it harder.
      */
     public Judge(
             Runner tested,
             Capabilities kernel,
             @Nullable Runner base,
-            BitSet marks,
+            BitSet changedCode,
             List<Signature> baseline,
             Stop stop) {
         this.tested = tested;
         this.kernel = kernel;
         this.base = base;
-        this.marks = marks;
+        this.changedCode = changedCode;
         this.baseline = baseline;
         this.stop = stop;
     }
@@ -77,10 +77,10 @@ public final class Judge {
         return base == null && baseline.contains(Signature.of(failure));
     }
 
-    /** Whether a gauge that grew in a few runs stops growing in more. That is a cache, and no failure. */
+    /** Whether a leak counter that grew in a few runs stops growing in more. That is a cache, and no failure. */
     public boolean isCache(Finding raw) {
         return raw.failure().kind() == Failure.Kind.LEAK
-                && Gauge.holdsCaches(raw.failure().subject())
+                && LeakCounter.holdsCaches(raw.failure().subject())
                 && raw.repeatedOn(tested) == null;
     }
 
@@ -164,9 +164,9 @@ public final class Judge {
 
     /** Only the base can run a line that the patch deletes. */
     private boolean runsPatch(Runner unpatched, Finding finding) {
-        BitSet old = unpatched.image().marks();
-        return marks.isEmpty()
-                || tested.coverageOf(finding.programs()).intersects(marks)
+        BitSet old = unpatched.image().changedCode();
+        return changedCode.isEmpty()
+                || tested.coverageOf(finding.programs()).intersects(changedCode)
                 || !old.isEmpty() && unpatched.coverageOf(finding.programs()).intersects(old);
     }
 

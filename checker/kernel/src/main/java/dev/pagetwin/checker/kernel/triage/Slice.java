@@ -2,14 +2,12 @@ package dev.pagetwin.checker.kernel.triage;
 
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Range;
 import dev.pagetwin.spec.syscall.Step;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Set;
 
 /** The part of a program that can have affected some pages, as far as its addresses tell. */
 public final class Slice {
@@ -25,8 +23,6 @@ public final class Slice {
         }
         return new Program(program.setup(), kept);
     }
-
-
 
     /** The program without the steps that touch neither these pages, in any process, nor pages that were moved there. */
     static Program of(Program program, Range pages) {

@@ -59,7 +59,7 @@ final class Guest implements AutoCloseable {
     /** Boots until the executor is ready, or the kernel has failed: see {@link #bootTrace()}. */
     static Guest boot(VmConfig config) {
         Guest guest = new Guest(config.host().sandbox(), start(config));
-        guest.exchange(Protocol.boot(config.marks(), config.settings()), guest.boot);
+        guest.exchange(Protocol.boot(config.changedCode(), config.settings()), guest.boot);
         return guest;
     }
 

@@ -234,9 +234,9 @@ public final class Protocol {
                 .collect(Collectors.joining(", ", "enum { ", " };\n"));
     }
 
-    /** What the plugin reads first: the marks and the settings, each after its size in bytes. */
-    static byte[] boot(BitSet marks, List<Setting> settings) {
-        byte[] bits = marks.toByteArray();
+    /** What the plugin reads first: the changed instructions and the settings, each after its size in bytes. */
+    static byte[] boot(BitSet changedCode, List<Setting> settings) {
+        byte[] bits = changedCode.toByteArray();
         int size = settings.size() * (SETTING_PATH_SIZE + SETTING_LINE_SIZE);
         ByteBuffer bytes = buffer(new byte[2 * Integer.BYTES + bits.length + size]);
         bytes.putInt(bits.length).put(bits).putInt(size);

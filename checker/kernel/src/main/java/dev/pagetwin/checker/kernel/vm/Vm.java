@@ -26,7 +26,7 @@ public interface Vm extends AutoCloseable {
         }
 
         /** The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown. */
-        default BitSet marks() {
+        default BitSet changedCode() {
             return new BitSet();
         }
 

@@ -17,7 +17,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line
- * @param marks instructions of special interest, numbered as by {@link Trace#instruction}
+ * @param changedCode instructions of special interest, numbered as by {@link Trace#instruction}
  * @param settings written in this order; a kernel that refuses one still boots
  */
 public record VmConfig(
@@ -27,7 +27,7 @@ public record VmConfig(
         int megabytes,
         int cpus,
         String parameters,
-        BitSet marks,
+        BitSet changedCode,
         List<Setting> settings,
         Layout layout)
         implements Vm.Image {
@@ -78,38 +78,38 @@ public record VmConfig(
                     + " mitigations=off init_on_alloc=0 hardened_usercopy=off lsm=capability slab_nomerge"
                     + " arm64.nomops kvm-arm.mode=nvhe";
 
-    /** A guest with one CPU, and no parameters, marks or settings. */
+    /** A guest with one CPU, and no parameters, changed instructions or settings. */
     public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
         this(host, image, initramfs, megabytes, 1, "", new BitSet(), List.of(), Layout.NONE);
     }
 
     /** The same guest on another machine, which has its own copies of the files. */
     public VmConfig on(VmHost host, Path image, Path initramfs) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
     public VmConfig withSettings(List<Setting> settings) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
     public VmConfig withParameters(String parameters) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
     public VmConfig withLayout(Layout layout) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
-    public VmConfig withMarks(BitSet marks) {
-        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, marks, settings, layout);
+    public VmConfig withChangedCode(BitSet changedCode) {
+        return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
-        // Poisoning free pages makes a THP several times as dear, so the guest that is slower anyway does it.
+        // Poisoning free pages makes a THP several times as costly, so the guest that is slower anyway does it.
         String poison = megabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
         String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "") + parameters;
-        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, marks, settings, layout);
+        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, changedCode, settings, layout);
     }
 
     @Override

@@ -58,8 +58,8 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     }
 
     @Override
-    public BitSet marks() {
-        return image.marks();
+    public BitSet changedCode() {
+        return image.changedCode();
     }
 
     @Override

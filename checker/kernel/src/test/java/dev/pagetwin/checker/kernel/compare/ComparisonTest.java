@@ -4,22 +4,22 @@ import static dev.pagetwin.checker.kernel.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.spec.syscall.CallType;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.pagetwin.checker.kernel.vm.FakeKernel;
-import java.util.List;
-import java.util.stream.Stream;
-import dev.pagetwin.checker.kernel.search.LeakCheck;
-import dev.pagetwin.checker.kernel.search.Transition;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
 import dev.pagetwin.checker.kernel.observe.Observable;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Transition.Metric;
 import dev.pagetwin.checker.kernel.search.Transition.Result;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Behaviour changes and costs, on fake kernels. */
 class ComparisonTest {
@@ -131,7 +131,8 @@ class ComparisonTest {
 
     @Test
     void aPageThatIsNotMappedHasLostNoLargeFolio() {
-        assertThat(search("", "large-folios on fork", "fork").comparison().costs()).isEmpty();
+        assertThat(search("", "large-folios on fork", "fork").comparison().costs())
+                .isEmpty();
     }
 
     @Test

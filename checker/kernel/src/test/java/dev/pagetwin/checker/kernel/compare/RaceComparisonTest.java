@@ -1,19 +1,19 @@
 package dev.pagetwin.checker.kernel.compare;
 
-import java.util.List;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.state.Race;
-import dev.pagetwin.checker.kernel.search.Kernels;
-import dev.pagetwin.spec.syscall.CallType;
-import dev.pagetwin.checker.kernel.search.FakeSearch;
-import dev.pagetwin.checker.kernel.state.AddressSpace;
-import dev.pagetwin.spec.syscall.Call;
-import org.junit.jupiter.api.Test;
-import dev.pagetwin.checker.kernel.search.Statistics;
-import dev.pagetwin.checker.kernel.vm.FakeKernel;
 import static dev.pagetwin.checker.kernel.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Kernels;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Race;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 public class RaceComparisonTest {
     private static final String KEEPS = "kept-block on mlock race=1, madvise.cold";

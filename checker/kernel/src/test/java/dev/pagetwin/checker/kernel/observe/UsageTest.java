@@ -32,10 +32,10 @@ class UsageTest {
             /sys/kernel/mm/hugepages/hugepages-64kB/nr_hugepages, 2, hugetlb pages, 2
             /sys/kernel/mm/hugepages/hugepages-2048kB/surplus_hugepages, 1, surplus hugetlb pages, 1
             """)
-    void onlyGrowthIsALeak(String path, String lines, String gauge, long growth) {
+    void onlyGrowthIsALeak(String path, String lines, String counter, long growth) {
         Usage idle = usage(Map.of());
         Usage used = usage(Map.of(path, lines.replace(';', '\n')));
-        assertThat(used.growthSince(idle)).isEqualTo(Map.of(gauge, growth));
+        assertThat(used.growthSince(idle)).isEqualTo(Map.of(counter, growth));
         assertThat(used.growthSince(used)).isEmpty();
         assertThat(idle.growthSince(used)).isEmpty();
     }
@@ -52,10 +52,15 @@ class UsageTest {
 
     @Test
     void aPageThatNoCounterExplainsIsALeak() {
-        Usage idle = usage(Map.of(Gauge.BRD_PAGES, "0"));
+        Usage idle = usage(Map.of(LeakCounter.BRD_PAGES, "0"));
         Map<String, String> files = Map.of(
-                Gauge.BRD_PAGES, "1", "/proc/vmstat", "pgalloc_normal 9\npgfree 5", "/proc/meminfo", "Slab: 8 kB");
-        assertThat(usage(files).growthSince(idle)).isEqualTo(Map.of(Gauge.UNACCOUNTED, 4L));
+                LeakCounter.BRD_PAGES,
+                "1",
+                "/proc/vmstat",
+                "pgalloc_normal 9\npgfree 5",
+                "/proc/meminfo",
+                "Slab: 8 kB");
+        assertThat(usage(files).growthSince(idle)).isEqualTo(Map.of(LeakCounter.UNACCOUNTED, 4L));
     }
 
     @Test

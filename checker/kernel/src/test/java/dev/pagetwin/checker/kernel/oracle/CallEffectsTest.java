@@ -3,10 +3,10 @@ package dev.pagetwin.checker.kernel.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.vm.SnapshotTest;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Traces;

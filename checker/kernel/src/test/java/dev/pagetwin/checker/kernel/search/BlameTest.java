@@ -2,7 +2,6 @@ package dev.pagetwin.checker.kernel.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
@@ -11,6 +10,7 @@ import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
 import java.util.function.Predicate;
 import net.jqwik.api.AfterFailureMode;
@@ -81,7 +81,10 @@ class BlameTest {
     @Property(seed = "1", tries = 3)
     void aSignalThatOnlyUncheckedProgramsGetIsBlamed(@ForAll int seed) {
         FakeSearch search = FakeSearch.of("sigbus on setup unchecked=yes, store", "");
-        assertThat(search.from("vma=stack").seeded(seed).check(LONG, Name.RANDOM).bugs())
+        assertThat(search.from("vma=stack")
+                        .seeded(seed)
+                        .check(LONG, Name.RANDOM)
+                        .bugs())
                 .anyMatch(bug -> bug.isNew() && bug.signature().title().equals("spurious SIGBUS"));
     }
 

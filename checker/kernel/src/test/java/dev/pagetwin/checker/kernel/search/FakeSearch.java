@@ -2,38 +2,38 @@ package dev.pagetwin.checker.kernel.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.vm.FakeVm;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
-import java.util.Map;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import java.util.BitSet;
-import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
-import dev.pagetwin.spec.syscall.CallType;
-import java.util.stream.Stream;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.state.StartState;
-import dev.pagetwin.checker.kernel.triage.Judge;
-import dev.pagetwin.checker.kernel.vm.FakeKernel;
-import java.util.List;
-import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.compare.Comparison;
-import java.util.Set;
-import dev.pagetwin.checker.kernel.strategy.Replay;
-import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.strategy.Races;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Bugs;
-import java.util.function.Predicate;
-import java.util.ArrayList;
-import dev.pagetwin.spec.syscall.Program;
-import dev.pagetwin.checker.kernel.strategy.FaultInjection;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
+import dev.pagetwin.checker.kernel.strategy.FaultInjection;
+import dev.pagetwin.checker.kernel.strategy.Races;
+import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
+import dev.pagetwin.checker.kernel.strategy.Replay;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Bugs;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.triage.Judge;
+import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** One search of fake kernels, with the real strategies, scheduler and judge. It ends at the first new bug. */
 public final class FakeSearch implements Scheduler.Listener {
@@ -59,10 +59,10 @@ public final class FakeSearch implements Scheduler.Listener {
     private List<Scheduler.Row> rows = List.of();
 
     public FakeSearch(Kernels kernels) {
-        BitSet marks = new BitSet();
-        kernels.patch().changed().addTo(marks);
+        BitSet changedCode = new BitSet();
+        kernels.patch().changed().addTo(changedCode);
         Runner base = kernels.compared() ? new Runner(kernels.base()) : null;
-        Judge judge = new Judge(new Runner(kernels.tested()), FEATURES, base, marks, List.of(), Stop.NEVER);
+        Judge judge = new Judge(new Runner(kernels.tested()), FEATURES, base, changedCode, List.of(), Stop.NEVER);
         this.corpus = new Corpus(kernels, false);
         this.bugs = new Bugs(judge, new Bugs.Listener() {});
         this.engine = new Engine.Threads(kernels, 1, Stop.NEVER);
@@ -74,9 +74,9 @@ public final class FakeSearch implements Scheduler.Listener {
 
     /** {@code base} may be null. The patch has changed the code of some calls. */
     public static Kernels kernels(String patched, String base, CallType... changed) {
-        BitSet marks = new BitSet();
-        Stream.of(changed).forEach(type -> marks.set(FakeVm.firstInstruction(type)));
-        Patch patch = Patch.of(marks, FakeVm.functions(), marks);
+        BitSet changedCode = new BitSet();
+        Stream.of(changed).forEach(type -> changedCode.set(FakeVm.firstInstruction(type)));
+        Patch patch = Patch.of(changedCode, FakeVm.functions(), changedCode);
         return new Kernels(FEATURES, patch, FakeKernel.parse(patched), base == null ? null : FakeKernel.parse(base));
     }
 

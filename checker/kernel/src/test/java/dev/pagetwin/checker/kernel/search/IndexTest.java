@@ -2,20 +2,20 @@ package dev.pagetwin.checker.kernel.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import dev.pagetwin.checker.kernel.vm.FakeVm;
-import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
-import dev.pagetwin.spec.syscall.CallType;
-import java.util.List;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
-import java.util.function.Predicate;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
 
 public class IndexTest {
     public static final Index INDEX = build();

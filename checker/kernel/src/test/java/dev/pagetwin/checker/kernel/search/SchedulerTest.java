@@ -2,18 +2,18 @@ package dev.pagetwin.checker.kernel.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.stop.Stop;
-import dev.pagetwin.spec.syscall.CallType;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.pagetwin.checker.kernel.state.Dimension;
-import java.util.stream.Stream;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import java.util.Collections;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SchedulerTest {
     private static final long STEPS = 100 * Budget.JOB;
@@ -60,7 +60,8 @@ class SchedulerTest {
 
     @Test
     void eachStrategyGetsItsShare() {
-        List<Strategy> all = Stream.of(Name.values()).<Strategy>map(Endless::new).toList();
+        List<Strategy> all =
+                Stream.of(Name.values()).<Strategy>map(Endless::new).toList();
         assertThat(FakeSearch.of("", null).run(Budget.of(STEPS), all).rows())
                 .allMatch(row -> Math.abs(100 * row.cost() / STEPS - Budget.share(row.strategy())) <= 2);
     }

@@ -3,18 +3,18 @@ package dev.pagetwin.checker.kernel.state;
 import static dev.pagetwin.checker.kernel.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Map;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.pagetwin.spec.syscall.CallType;
-import java.util.stream.Stream;
-import java.util.List;
-import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The states of {@code dimensions.txt}, and the calls that follow them. Nothing runs. */
 public class StartStatesTest {
@@ -80,7 +80,8 @@ public class StartStatesTest {
                     .allMatch(item -> COVERING.stream()
                             .map(state -> VALID.vary(state, List.of(value)))
                             .anyMatch(state -> item.guard().stream().allMatch(state::is)));
-            assertThat(value.shows().stream().flatMap(item -> Stream.of(item.text().split(" "))))
+            assertThat(value.shows().stream()
+                            .flatMap(item -> Stream.of(item.text().split(" "))))
                     .noneMatch(claim -> empty.has(claim.replaceFirst("^!?(head:|tail:)?", "")));
         }
     }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
-import dev.pagetwin.checker.kernel.state.StartStates;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.state.AddressSpace;
-import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.state.StartStatesTest;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.state.AddressSpace;
+import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.StartStates;
+import dev.pagetwin.checker.kernel.state.StartStatesTest;
+import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.EnumSet;

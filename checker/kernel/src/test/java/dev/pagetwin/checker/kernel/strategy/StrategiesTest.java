@@ -2,23 +2,23 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
+import dev.pagetwin.checker.kernel.compare.Change;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.io.IOException;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.pagetwin.checker.kernel.compare.Change;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
-import java.io.InputStream;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.search.Transition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import dev.pagetwin.checker.kernel.search.FakeSearch;
-import dev.pagetwin.checker.kernel.search.Strategy.Name;
-import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each strategy alone, on fake kernels whose patch has changed MADV_COLD. */
 class StrategiesTest {

@@ -165,7 +165,7 @@ class JudgeTest {
             }
 
             @Override
-            public BitSet marks() {
+            public BitSet changedCode() {
                 return marksOf(deleted);
             }
         };
@@ -181,9 +181,9 @@ class JudgeTest {
     }
 
     private static BitSet marksOf(CallType changed) {
-        BitSet marks = new BitSet();
-        marks.set(FakeVm.firstInstruction(changed));
-        return marks;
+        BitSet changedCode = new BitSet();
+        changedCode.set(FakeVm.firstInstruction(changed));
+        return changedCode;
     }
 
     @ParameterizedTest

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.kernel.triage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.spec.syscall.Program;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -17,7 +16,8 @@ class SliceTest {
             """)
     void keepsWhatCanAffectThePagesOfTheLastStep(String calls, String kept) {
         Program program = Program.parse(START + calls);
-assertThat(Slice.of(program, program.calls().get(program.calls().size() - 1).range())).isEqualTo(Program.parse(START + kept));
+        assertThat(Slice.of(
+                        program, program.calls().get(program.calls().size() - 1).range()))
+                .isEqualTo(Program.parse(START + kept));
     }
-
 }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import org.junit.jupiter.api.Test;
-import java.util.BitSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.BitSet;
+import org.junit.jupiter.api.Test;
 
 class CodeTest {
     @Test

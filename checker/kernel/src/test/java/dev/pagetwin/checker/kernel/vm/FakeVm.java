@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
-import dev.pagetwin.checker.kernel.observe.Gauge;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -345,18 +345,18 @@ public final class FakeVm implements Vm {
                 switch (path) {
                     case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";
                     case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
-                    case Gauge.SLAB_DEBUGGING -> "1\n";
+                    case LeakCounter.SLAB_DEBUGGING -> "1\n";
                     default -> counters(path);
                 });
         return answer.ending(Protocol.Message.READY);
     }
 
-    /** A leak raises the first counter of its gauge. A counter that is not listed reads as 0. */
+    /** A leak raises the first counter of its leak counter. A counter that is not listed reads as 0. */
     private String counters(String path) {
         Map<String, Long> counters = new TreeMap<>();
         state.strikes.forEach((bug, strikes) -> {
             if (bug.growth(strikes) > 0) {
-                Gauge.Term term = bug.counter();
+                LeakCounter.Term term = bug.counter();
                 if (term.path().equals(path)) {
                     counters.merge(term.key(), bug.growth(strikes), Long::sum);
                 }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
-import dev.pagetwin.checker.kernel.observe.Gauge;
+import dev.pagetwin.checker.kernel.observe.LeakCounter;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Call;
 import java.util.List;
@@ -20,14 +20,14 @@ import java.util.stream.Stream;
  * panic made_up on fork after mlock, exit
  * </pre>
  *
- * @param subject a function or a gauge
+ * @param subject a function or a leak counter
  * @param trigger a subsequence of a program, its setup included. The bug strikes at each call that completes it. See
  *     {@link FakeKernel#matches}.
  * @param after a subsequence of an earlier program since the initial state; may be empty
  */
 public record SeededBug(Effect effect, int amount, String subject, List<Call> trigger, List<Call> after) {
     private static final Pattern SYNTAX = Pattern.compile("(\\S+)(?: (\\d+))? ?(.*?) on (.+?)(?: after (.+))?");
-    private static final Map<String, Gauge.Term> COUNTERS = new ConcurrentHashMap<>();
+    private static final Map<String, LeakCounter.Term> COUNTERS = new ConcurrentHashMap<>();
 
     public enum Effect {
         /** The call reads zeros. */
@@ -42,11 +42,11 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         STALL,
         /** A warning in deferred work. */
         LATE_WARNING,
-        /** The gauge grows by the amount. */
+        /** The leak counter grows by the amount. */
         LEAK,
         /** The same, except at every fifth strike. */
         PAUSING_LEAK,
-        /** The gauge grows by 1, until it has reached the amount. This is no bug. */
+        /** The leak counter grows by 1, until it has reached the amount. This is no bug. */
         CACHE,
         /** The event of that name in /proc/vmstat rises by the amount. */
         COUNT,
@@ -94,16 +94,16 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
     }
 
     /** The counter that a leak raises. */
-    Gauge.Term counter() {
+    LeakCounter.Term counter() {
         return COUNTERS.computeIfAbsent(
                 subject,
-                name -> Gauge.named(name, FakeVm.PAGE_SIZE)
+                name -> LeakCounter.named(name, FakeVm.PAGE_SIZE)
                         .orElseThrow()
                         .terms()
                         .get(0));
     }
 
-    /** How much its gauge has grown after it has struck so often. */
+    /** How much its leak counter has grown after it has struck so often. */
     long growth(int strikes) {
         return switch (effect) {
             case LEAK -> (long) amount * strikes;

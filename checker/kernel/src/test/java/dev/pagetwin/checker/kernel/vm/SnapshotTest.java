@@ -130,7 +130,7 @@ public class SnapshotTest {
     void aBranchGoesWhereThePluginSays() {
         BitSet all = new BitSet();
         all.set(0, Protocol.TEXT_INSTRUCTIONS);
-        try (Vm vm = QemuVm.boot(stock().withMarks(all))) {
+        try (Vm vm = QemuVm.boot(stock().withChangedCode(all))) {
             Trace trace = vm.run(RACE, false);
             // A branch ends its block, so the next instruction starts one if the branch is not taken.
             Map<Boolean, List<Boolean>> nextRan = trace.branches().stream()

@@ -143,13 +143,13 @@ public final class PatchCoverage {
         return words;
     }
 
-    /** The instructions to aim at. Those of a Makefile's lines are left out: they are whole files. */
-    public BitSet marks() {
-        BitSet marks = new BitSet();
+    /** The instructions that direct the search. Those of a Makefile's lines are left out: they are whole files. */
+    public BitSet changedCode() {
+        BitSet changedCode = new BitSet();
         plans.stream()
                 .filter(plan -> SourceFile.isSource(plan.file.path()))
-                .forEach(plan -> aim(plan).instructions().forEach(marks::set));
-        return marks;
+                .forEach(plan -> target(plan).instructions().forEach(changedCode::set));
+        return changedCode;
     }
 
     /** The instructions of the lines that the series adds, without those beside a deletion. */
@@ -173,7 +173,7 @@ public final class PatchCoverage {
     }
 
     /** The compiler often merges error paths, and such a hunk is somewhere in its function. */
-    private Probe aim(Plan plan) {
+    private Probe target(Plan plan) {
         Probe own = Probe.any(plan.sites.stream().map(Site::probe));
         return own.equals(Probe.OPTIMISED) ? probes.function(tree.file(plan.file.path()), plan.hunk.newFirst()) : own;
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.BadInput;
 import java.nio.file.Path;

@@ -46,7 +46,7 @@ final class KernelReplay {
     void replay(List<KernelInput> inputs, boolean strict) {
         OverallProgress.stage(context, 1);
         List<Finding> ofBase = new ArrayList<>();
-        BitSet changed = runner.image().marks();
+        BitSet changed = runner.image().changedCode();
         Runner unpatched = base;
         for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
             KernelInput input = inputs.get(i);

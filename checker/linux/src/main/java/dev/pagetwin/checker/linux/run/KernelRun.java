@@ -70,7 +70,7 @@ final class KernelRun {
         this.baseline = baseline(target, context, summary);
         this.summary = summary;
         this.failures = new KernelFailures(target, kernel, context, false);
-        this.judge = new Judge(runner, kernel, base, target.vm().marks(), baseline, context.stop());
+        this.judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
     }
 
     /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.campaign.Store;
 import dev.pagetwin.checker.kernel.compare.Comparison;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.search.Corpus;
 import dev.pagetwin.checker.kernel.search.Engine;
@@ -24,7 +25,6 @@ import dev.pagetwin.checker.kernel.strategy.FaultInjection;
 import dev.pagetwin.checker.kernel.strategy.Races;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.checker.kernel.strategy.Replay;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;
@@ -69,10 +69,10 @@ final class KernelSearch {
         this.context = run.context();
         VmConfig base = target.base();
         Runner unpatched = run.base();
-        BitSet changed = target.vm().marks();
+        BitSet changed = target.vm().changedCode();
         List<KernelFunction> functions =
                 changed.isEmpty() ? List.of() : run.runner().functions();
-        Patch patch = Patch.of(changed, functions, base == null ? new BitSet() : base.marks());
+        Patch patch = Patch.of(changed, functions, base == null ? new BitSet() : base.changedCode());
         changedFunctions.addAll(functions.stream()
                 .filter(one -> one.has(patch.changed()))
                 .map(KernelFunction::name)

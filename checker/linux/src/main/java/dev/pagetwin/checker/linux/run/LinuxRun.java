@@ -9,8 +9,8 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Probe;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -191,7 +191,7 @@ final class LinuxRun implements AutoCloseable {
         if (!coverage.changesCode()
                 || unrun.nothingBuilt()
                         && !unrun.optimisedAway()
-                        && coverage.marks().isEmpty()
+                        && coverage.changedCode().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
             summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
@@ -287,7 +287,7 @@ final class LinuxRun implements AutoCloseable {
         PatchCoverage reversed = PatchCoverage.of(request.tree(), series.reversed(), build, tools, settings());
         BitSet oldCode = reversed.added();
         oldCode.or(reversed.branches(new Stacks(build, tools)));
-        VmConfig vm = vm(build).withMarks(oldCode);
+        VmConfig vm = vm(build).withChangedCode(oldCode);
         context.progress().at("booting the base", 0, 0);
         Runner runner = runner(vm);
         try {
@@ -373,9 +373,9 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private KernelReport compare(Mode mode, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
-        BitSet marks = coverage.marks();
-        marks.or(coverage.branches(stacks));
-        Runner runner = runner(vm(patched).withMarks(marks));
+        BitSet changedCode = coverage.changedCode();
+        changedCode.or(coverage.branches(stacks));
+        Runner runner = runner(vm(patched).withChangedCode(changedCode));
         KnobSurvey survey =
                 new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
         TestResult handlers = null;
@@ -388,7 +388,7 @@ final class LinuxRun implements AutoCloseable {
         // A kernel that does not boot has failed the survey too.
         if (base != null && handlers != null && goesOn()) {
             all.tests().add(handlers);
-            searchWithKnobs(mode, survey, marks, base, coverage);
+            searchWithKnobs(mode, survey, changedCode, base, coverage);
         } else {
             coverage.knobs()
                     .forEach(knob -> summary.line(
@@ -419,7 +419,7 @@ final class LinuxRun implements AutoCloseable {
         return both;
     }
 
-    private void searchWithKnobs(Mode mode, KnobSurvey survey, BitSet marks, Base base, PatchCoverage coverage) {
+    private void searchWithKnobs(Mode mode, KnobSurvey survey, BitSet changedCode, Base base, PatchCoverage coverage) {
         List<Knob> unset = coverage.unsetKnobs();
         List<String> searched = new ArrayList<>();
         for (KnobValues some :
@@ -430,7 +430,7 @@ final class LinuxRun implements AutoCloseable {
                 searched.addAll(some.assignments());
                 coverage.searchedWith(some.assignments());
                 try (LinuxRun further = new LinuxRun(this, some, share(whole))) {
-                    for (TestResult test : further.searchAgain(marks, base, coverage)) {
+                    for (TestResult test : further.searchAgain(changedCode, base, coverage)) {
                         boolean listed = context.baseline().signatures().contains(test.signature());
                         all.tests().add(listed ? test : test.withSignature(test.signature() + some.signature()));
                     }
@@ -460,8 +460,8 @@ final class LinuxRun implements AutoCloseable {
     }
 
     /** Returns the results that can change the verdict. Each names the values of the knobs. */
-    private List<TestResult> searchAgain(BitSet marks, Base base, PatchCoverage coverage) {
-        Runner runner = runner(vm(patched).withMarks(marks));
+    private List<TestResult> searchAgain(BitSet changedCode, Base base, PatchCoverage coverage) {
+        Runner runner = runner(vm(patched).withChangedCode(changedCode));
         String with = "with" + values.options("", "");
         try {
             return test(runner, base, coverage, run -> new KernelSearch(run).check(tree(base, incomplete(coverage))))
@@ -501,8 +501,8 @@ final class LinuxRun implements AutoCloseable {
     }
 
     /** Returns the instructions that ran. The base is compared with itself, so that none of its bugs is new. */
-    private BitSet searchBase(Base base, BitSet marks, Predicate<BitSet> incomplete) {
-        VmConfig vm = base.vm().withMarks(marks);
+    private BitSet searchBase(Base base, BitSet changedCode, Predicate<BitSet> incomplete) {
+        VmConfig vm = base.vm().withChangedCode(changedCode);
         KernelSearch.Tree tree = tree(base.build(), SearchReport.Policy.LENIENT, incomplete);
         return KernelRun.run(
                         kernel(vm, base),
@@ -517,7 +517,7 @@ final class LinuxRun implements AutoCloseable {
     /** Runs a command on the patched kernel, adds what it ran to {@code all}, and explains its failures. */
     private List<TestResult> test(
             Runner runner, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
-        KernelTarget kernel = kernel(vm(patched).withMarks(runner.image().marks()), base);
+        KernelTarget kernel = kernel(vm(patched).withChangedCode(runner.image().changedCode()), base);
         KernelRun.Done done =
                 KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
         OverallProgress.stage(context, 0.9);

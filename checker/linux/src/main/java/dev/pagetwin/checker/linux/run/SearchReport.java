@@ -225,8 +225,10 @@ record SearchReport(
         }
         claimed.removeAll(confirmed);
         if (!unused.isEmpty() && comparison != null && !transitions.isEmpty()) {
-            summary.line(Topic.SKIPPED, Phrases.count(unused.size(), "value") + " of start states: not reached within the budget");
-summary.detail(Topic.LEFT_OUT, names(unused));
+            summary.line(
+                    Topic.SKIPPED,
+                    Phrases.count(unused.size(), "value") + " of start states: not reached within the budget");
+            summary.detail(Topic.LEFT_OUT, names(unused));
         }
         if (!claimed.isEmpty()) {
             summary.detail(Topic.SKIPPED, names(claimed) + ": did not arise in the start states that were observed");

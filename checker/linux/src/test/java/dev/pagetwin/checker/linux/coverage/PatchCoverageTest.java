@@ -204,9 +204,9 @@ class PatchCoverageTest {
     @Test
     void aHunkWithoutInstructionsIsAimedAtThroughItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
-        assertThat(coverage.marks().cardinality()).isPositive();
-        assertThat(coverage.measure(coverage.marks()).nothingBuilt()).isTrue();
-        assertThat(coverage("off.c", "41", "0").marks().cardinality()).isZero();
+        assertThat(coverage.changedCode().cardinality()).isPositive();
+        assertThat(coverage.measure(coverage.changedCode()).nothingBuilt()).isTrue();
+        assertThat(coverage("off.c", "41", "0").changedCode().cardinality()).isZero();
     }
 
     @Test
@@ -224,6 +224,6 @@ class PatchCoverageTest {
         CoverageReport report = coverage.measure(ran);
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
         assertThat(report.json().get("linesRan").getAsInt()).isEqualTo(1);
-        assertThat(coverage.measure(coverage.marks()).functionsThatRan()).isEqualTo("b.S:3,6");
+        assertThat(coverage.measure(coverage.changedCode()).functionsThatRan()).isEqualTo("b.S:3,6");
     }
 }

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Set;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -26,9 +25,9 @@ import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,7 +141,12 @@ class PatchVerdictTest {
                         "",
                         List.of(),
                         new SearchSettings(
-                                KernelCache.at(temp), new Mirror(null, Mirror.KEYRING, false), false, Set.of(), null, null),
+                                KernelCache.at(temp),
+                                new Mirror(null, Mirror.KEYRING, false),
+                                false,
+                                Set.of(),
+                                null,
+                                null),
                         List.of(),
                         false,
                         false),

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** An amount that must not grow from one run of a program to the next: a sum of the kernel's counters. */
-public record Gauge(String name, List<Term> terms) {
+public record LeakCounter(String name, List<Term> terms) {
     /** Holds 1 if slab objects are counted exactly. */
     public static final String SLAB_DEBUGGING = "/sys/kernel/slab/kmalloc-128/red_zone";
 
@@ -33,29 +33,29 @@ public record Gauge(String name, List<Term> terms) {
         }
     }
 
-    private Gauge(String name, Term... terms) {
+    private LeakCounter(String name, Term... terms) {
         this(name, List.of(terms));
     }
 
     /** The most telling come first. {@code pageSize} is in bytes. */
-    public static List<Gauge> all(int pageSize) {
+    public static List<LeakCounter> all(int pageSize) {
         long cont = (long) pageSize * Capabilities.blockPages(pageSize);
         long pmd = (long) pageSize * pageSize / Long.BYTES;
-        List<Gauge> gauges = new ArrayList<>(List.of(
-                new Gauge(
+        List<LeakCounter> counters = new ArrayList<>(List.of(
+                new LeakCounter(
                         "swap slots",
                         meminfo("SwapTotal"),
                         meminfo("SwapFree").negated(),
                         meminfo("SwapCached").negated()),
-                new Gauge(
+                new LeakCounter(
                         "pages", vmstat("inactive_anon"), vmstat("active_anon"), vmstat("shmem"), vmstat("anon_pages")),
-                new Gauge("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
-                new Gauge("mlocked pages", vmstat("mlock")),
-                new Gauge("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
-                new Gauge("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
+                new LeakCounter("isolated pages", vmstat("isolated_anon"), vmstat("isolated_file")),
+                new LeakCounter("mlocked pages", vmstat("mlock")),
+                new LeakCounter("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
+                new LeakCounter("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
                 // A counter is printed as 0 if it is negative. So the sum grows if a page is uncounted on the wrong
                 // node.
-                new Gauge(
+                new LeakCounter(
                         "pages in the counters of nodes",
                         onEachNode(
                                 "anon_pages",
@@ -63,36 +63,36 @@ public record Gauge(String name, List<Term> terms) {
                                 "anon_transparent_hugepages",
                                 "shmem_hugepages",
                                 "file_hugepages")),
-                new Gauge(PAGE_TABLES, vmstat("page_table_pages"), withoutKernelTables(1)),
-                new Gauge(
+                new LeakCounter(PAGE_TABLES, vmstat("page_table_pages"), withoutKernelTables(1)),
+                new LeakCounter(
                         "pins",
                         vmstat("foll_pin_acquired"),
                         vmstat("foll_pin_released").negated()),
-                new Gauge("committed memory", meminfo("Committed_AS")),
-                new Gauge(
+                new LeakCounter("committed memory", meminfo("Committed_AS")),
+                new LeakCounter(
                         "uncharges of committed memory", meminfo("Committed_AS").negated()),
-                new Gauge("zswap entries", meminfo("Zswapped")),
-                new Gauge(
+                new LeakCounter("zswap entries", meminfo("Zswapped")),
+                new LeakCounter(
                         "bytes of swap charged to the cgroup", new Term(1, "/cgroup/programs/memory.swap.current", "")),
-                new Gauge(
+                new LeakCounter(
                         "hugetlb pages",
                         pool(cont, "nr"),
                         pool(cont, "free").negated(),
                         pool(pmd, "nr"),
                         pool(pmd, "free").negated()),
-                new Gauge("hugetlb reservations", pool(cont, "resv"), pool(pmd, "resv")),
-                new Gauge(
+                new LeakCounter("hugetlb reservations", pool(cont, "resv"), pool(pmd, "resv")),
+                new LeakCounter(
                         "releases of hugetlb reservations",
                         pool(cont, "resv").negated(),
                         pool(pmd, "resv").negated()),
-                new Gauge("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
-                new Gauge("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
-                new Gauge("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
+                new LeakCounter("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
+                new LeakCounter("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
+                new LeakCounter("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
         for (String slab : VmConfig.COUNTED_SLABS) {
-            gauges.add(new Gauge(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
+            counters.add(new LeakCounter(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
         }
-        gauges.add(new Gauge(UNACCOUNTED, unaccounted(pageSize / 1024)));
-        return gauges;
+        counters.add(new LeakCounter(UNACCOUNTED, unaccounted(pageSize / 1024)));
+        return counters;
     }
 
     /** Unlike {@code MemFree}, the events do not depend on what the per-CPU lists hold. */
@@ -120,16 +120,18 @@ public record Gauge(String name, List<Term> terms) {
         return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
     }
 
-    public static Optional<Gauge> named(String name, int pageSize) {
-        return all(pageSize).stream().filter(gauge -> gauge.name.equals(name)).findFirst();
+    public static Optional<LeakCounter> named(String name, int pageSize) {
+        return all(pageSize).stream()
+                .filter(counter -> counter.name.equals(name))
+                .findFirst();
     }
 
     /**
-     * Whether a gauge counts anything of a program's. If kernel memory is charged, each new slab of any cache takes a
+     * Whether a leak counter counts anything of a program's. If kernel memory is charged, each new slab of any cache takes a
      * kmalloc object for its cgroup pointers, and keeps it for as long as the slab is cached.
      */
-    public static boolean countsWith(String gauge, Call setup) {
-        return !setup.has(Arg.KMEM) || !gauge.startsWith("kmalloc-");
+    public static boolean countsWith(String counter, Call setup) {
+        return !setup.has(Arg.KMEM) || !counter.startsWith("kmalloc-");
     }
 
     /** Such as {@code 4 kB more committed memory}. {@code pageSize} is in bytes. */
@@ -140,9 +142,9 @@ public record Gauge(String name, List<Term> terms) {
         return amount + unit() + " more " + name + (tags ? ", the size of a page's saved tags" : "");
     }
 
-    /** Whether a gauge also grows when the kernel starts a thread or fills a cache. */
-    public static boolean holdsCaches(String gauge) {
-        return gauge.equals(UNACCOUNTED) || gauge.equals(PAGE_TABLES) || gauge.endsWith(OBJECTS);
+    /** Whether a leak counter also grows when the kernel starts a thread or fills a cache. */
+    public static boolean holdsCaches(String counter) {
+        return counter.equals(UNACCOUNTED) || counter.equals(PAGE_TABLES) || counter.endsWith(OBJECTS);
     }
 
     /** Whether it counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
