@@ -24,11 +24,13 @@ public final class Agenda {
     private static final class Item {
         final Corpus.Entry entry;
         final List<Object> sites = new ArrayList<>();
-        int turns;
+        final int size;
+int turns;
 
-        Item(Corpus.Entry entry) {
+Item(Corpus.Entry entry) {
             Reach reach = entry.transition().reach();
             this.entry = entry;
+this.size = entry.transition().size();
             sites.add(reach.differs() ? "differs" : entry.distance());
             sites.addAll(reach.sites());
             sites.add(List.of(entry.distance(), reach.path()));
@@ -129,7 +131,7 @@ public final class Agenda {
         return Short.MAX_VALUE * item.entry.distance().ordinal()
                 + item.entry.rank()
                 + item.turns
-                + transition.from().depth()
+                + item.size / 2
                 + (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED) ? 2 : 0)
                 - (transition.reach().differs() ? 2 : 0)
                 + doublings(transition.steps() / 8)

@@ -54,7 +54,8 @@ public final class Corpus {
 
     private final Map<Integer, int[]> takenByPath = new HashMap<>();
     private final BitSet inChangedFunctions = new BitSet();
-    private boolean entered;
+    private final Map<List<Object>, Integer> smallest = new HashMap<>();
+private boolean entered;
     private boolean hit;
     private boolean changesBehaviour;
 
@@ -139,7 +140,9 @@ public final class Corpus {
                 List.of(reach.path(), reach.differs(), one.idle(), one.move().injected());
         Call kind =
                 one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
-        boolean newDifference = false;
+        boolean simpler = one.size() < smallest.getOrDefault(path, Integer.MAX_VALUE);
+smallest.merge(path, one.size(), Math::min);
+boolean newDifference = false;
         for (Behaviour.Difference difference : one.differences()) {
             newDifference |= isNew(difference.observable().name());
         }
@@ -155,7 +158,7 @@ public final class Corpus {
                                 | (newCode
                                         && ran.within(kernels.patch().functions())
                                                 .addTo(inChangedFunctions)),
-                        isNew(path, kind.type()),
+                        isNew(path, kind.type()) | simpler,
                         isNew(path, reach.context()),
                         newCode | isNew(path, kind) | newValue,
                         isNew(path, reach.context(), kind.type()) | newValueForType)

@@ -82,7 +82,10 @@ public record Transition(
         return program.calls().get(program.calls().size() - 1);
     }
 
-    public boolean idle() {
+    /** How far its state is from the default. A call counts like two values. */
+int size() { return from.start().unusual().size() + 2 * from.depth(); }
+
+public boolean idle() {
         return move.equals(Move.IDLE);
     }
 

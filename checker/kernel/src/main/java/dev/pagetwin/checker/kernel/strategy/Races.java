@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import java.util.HashMap;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.CallTable.Part;
@@ -64,7 +65,10 @@ public final class Races implements Strategy {
     private final Deque<Job> leakChecks = new ArrayDeque<>();
     private final Deque<Job> comparisons = new ArrayDeque<>();
     private final Deque<Job> rewards = new ArrayDeque<>();
-    private final BitSet ran = new BitSet();
+    /** For each path with new code. A leak shows only if its schedule hits the window each time that it is repeated. */
+private final Map<Integer, Integer> checksDue = new HashMap<>();
+
+private final BitSet ran = new BitSet();
     private int read;
     private int turn;
     private int samples;
@@ -103,7 +107,7 @@ public final class Races implements Strategy {
         return new Sample(one.from(), one.move(), racing(one), SCHEDULES, cpus, dice.seed());
     }
 
-    /** One that contends for pages, one that runs the patch too, one that changes pages, and any. */
+    /** The call itself, often its predecessor, one that contends for pages, one that runs the patch too, one that changes pages, and any. */
     private List<Move> racing(Transition one) {
         List<Move> moves = dice.shuffled(
                 Alphabet.of(corpus.kernels().features(), one.from()).all());
@@ -120,7 +124,7 @@ public final class Races implements Strategy {
                 move -> move.has(CallRow.Flag.DESTRUCTIVE)
                         || !CallTable.row(move.type()).family().isEmpty(),
                 move -> true);
-        List<Move> chosen = new ArrayList<>(List.of(dice.oneIn(3) ? Move.IDLE : one.move()));
+        List<Move> chosen = new ArrayList<>(List.of(one.move(), dice.oneIn(2) ? Move.IDLE : one.move()));
         for (Predicate<Move> wanted : classes) {
             List<Move> some = moves.stream().filter(wanted).toList();
             List<CallType> types = some.stream().map(Move::type).distinct().toList();
@@ -250,9 +254,10 @@ public final class Races implements Strategy {
         }
         // The guest with two CPUs counts no kmalloc objects.
         boolean newPath = seen.add(List.of(schedule.reach().context(), sample.cpus));
-        if (newCode || newPath) {
-            enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), newCode);
-        }
+        int context = schedule.reach().context();
+int due = newCode ? SCHEDULES : checksDue.getOrDefault(context, 0);
+checksDue.put(context, due - 1);
+if (due > 0 || newPath) { enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0); }
         if (newCode) {
             rewards.add(new Sample(
                     sample.from,
