@@ -82,7 +82,8 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             for (Dimension.Value value : StartState.DEFAULT.values()) {
                 StartState start = valid.vary(best.from().start(), List.of(value));
                 if (start != null
-                        && start.unusual().size() < best.from().start().unusual().size()) {
+                        && start.unusual().size()
+                                < best.from().start().unusual().size()) {
                     Visit.Plan plan = new Visit.Plan(
                             new State(start, best.from().moves()), List.of(best.move()), Visit.Checks.COMPARE);
                     for (JobResult.Made made : worker.run(new Visit.Tour(List.of(plan), Budget.JOB))

@@ -25,12 +25,12 @@ public final class Agenda {
         final Corpus.Entry entry;
         final List<Object> sites = new ArrayList<>();
         final int size;
-int turns;
+        int turns;
 
-Item(Corpus.Entry entry) {
+        Item(Corpus.Entry entry) {
             Reach reach = entry.transition().reach();
             this.entry = entry;
-this.size = entry.transition().size();
+            this.size = entry.transition().size();
             sites.add(reach.differs() ? "differs" : entry.distance());
             sites.addAll(reach.sites());
             sites.add(List.of(entry.distance(), reach.path()));

@@ -55,7 +55,7 @@ public final class Corpus {
     private final Map<Integer, int[]> takenByPath = new HashMap<>();
     private final BitSet inChangedFunctions = new BitSet();
     private final Map<List<Object>, Integer> smallest = new HashMap<>();
-private boolean entered;
+    private boolean entered;
     private boolean hit;
     private boolean changesBehaviour;
 
@@ -141,8 +141,8 @@ private boolean entered;
         Call kind =
                 one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
         boolean simpler = one.size() < smallest.getOrDefault(path, Integer.MAX_VALUE);
-smallest.merge(path, one.size(), Math::min);
-boolean newDifference = false;
+        smallest.merge(path, one.size(), Math::min);
+        boolean newDifference = false;
         for (Behaviour.Difference difference : one.differences()) {
             newDifference |= isNew(difference.observable().name());
         }

@@ -83,9 +83,11 @@ public record Transition(
     }
 
     /** How far its state is from the default. A call counts like two values. */
-int size() { return from.start().unusual().size() + 2 * from.depth(); }
+    int size() {
+        return from.start().unusual().size() + 2 * from.depth();
+    }
 
-public boolean idle() {
+    public boolean idle() {
         return move.equals(Move.IDLE);
     }
 

@@ -45,7 +45,10 @@ public final class Visit {
     public record Tour(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
-            for (int i = 0; i < plans.size() && !worker.requested(); i++) {
+            // One stall costs many jobs, so a failure ends the tour once it is over its steps.
+            for (int i = 0;
+                    i < plans.size() && !worker.spent(worker.result().failures().isEmpty() ? Long.MAX_VALUE : steps);
+                    i++) {
                 Plan plan = plans.get(i);
                 Visit visit = enter(worker, plan.state);
                 for (Move move : plan.moves) {

@@ -253,6 +253,15 @@ public final class AddressSpace {
         return observing;
     }
 
+    /**
+     * A call that drains the LRU batches. move_pages() does that even for the hole before the last window. So does
+     * observing the system, but that is slower, and can hide a leaked page.
+     */
+    Call drain() {
+        Call migrate = byAny(CallType.MIGRATE).with(Arg.VA, 2 * mapping.size());
+        return memory.defines(migrate) && kernel.lacks(memory.setup(), migrate) == null ? migrate : observe("system");
+    }
+
     /** A call that reports an {@link Arg#VIEW}. */
     public Call observe(String view) {
         return byAny(CallType.OBSERVE).with(Arg.VIEW, view);

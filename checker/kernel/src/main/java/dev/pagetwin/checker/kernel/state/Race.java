@@ -32,9 +32,9 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         List<Call> observation = new ArrayList<>(after.awaitIo());
         observation.addAll(after.observation(false));
         observation.add(after.observe("file"));
-        // Observing the system drains the LRU batches: reclaim and migration do not see a page that is in one.
+        // Reclaim and migration do not see a page that is in an LRU batch.
         Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
-                .then(from.program(List.of(from.observe("system"))).calls());
+                .then(from.program(List.of(from.drain())).calls());
         return new Race(
                 path, racing, observation, after.readBack(), after.program().uses(Arg.UNCHECKED));
     }

@@ -73,15 +73,17 @@ public record StartState(List<Value> values) {
     }
 
     /** The values that are not the default. */
-public List<Value> unusual() { return values.stream().filter(value -> !DEFAULT.values.get(value.dimension()).equals(value)).toList(); }
+    public List<Value> unusual() {
+        return values.stream()
+                .filter(value -> !DEFAULT.values.get(value.dimension()).equals(value))
+                .toList();
+    }
 
-/** Its {@link #unusual} values. */
+    /** Its {@link #unusual} values. */
     @Override
     public String toString() {
         return equals(DEFAULT)
                 ? "default"
-                : unusual().stream()
-                        .map(Value::toString)
-                        .collect(Collectors.joining(","));
+                : unusual().stream().map(Value::toString).collect(Collectors.joining(","));
     }
 }

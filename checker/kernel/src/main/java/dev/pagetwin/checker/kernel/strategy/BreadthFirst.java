@@ -238,8 +238,9 @@ public final class BreadthFirst implements Strategy {
         StartState start = one.from().start();
         List<Value> others = dice.shuffled(Dimension.VALUES);
         others.removeAll(start.values());
-        List<Plan> plans = new ArrayList<>(List.of(plan(simpler(one), Stream.of(one.move().with(Arg.MM, 0), one.move()), Checks.DIRECTED)));
-for (Value value : tried.least(context, others, count)) {
+        List<Plan> plans = new ArrayList<>(List.of(plan(
+                simpler(one), Stream.of(one.move().with(Arg.MM, 0), one.move()), Checks.DIRECTED)));
+        for (Value value : tried.least(context, others, count)) {
             Stream.ofNullable(valid.vary(start, List.of(value)))
                     .forEach(varied ->
                             plans.add(again(one, new State(varied, one.from().moves()))));
@@ -248,11 +249,14 @@ for (Value value : tried.least(context, others, count)) {
     }
 
     /** What a path does not need may hide the harm that it does, and costs time. */
-private State simpler(Transition one) {
-State plainer = towards(one, StartState.DEFAULT);
-return new State(plainer.start(), plainer.moves().stream().filter(any -> !dice.oneIn(3)).toList()); }
+    private State simpler(Transition one) {
+        State plainer = towards(one, StartState.DEFAULT);
+        return new State(
+                plainer.start(),
+                plainer.moves().stream().filter(any -> !dice.oneIn(3)).toList());
+    }
 
-private List<Plan> precede(Transition one) {
+    private List<Plan> precede(Transition one) {
         Alphabet alphabet = alphabet(one.from());
         List<Move> moves = offered(dice.oneIn(4) ? alphabet.all() : alphabet.builders());
         return tried.least(List.of(Mechanism.PRECEDE, one.reach().path()), moves, STATES).stream()

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.kernel.strategy;
 
-import java.util.HashMap;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.CallTable.Part;
@@ -37,6 +36,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,9 +66,9 @@ public final class Races implements Strategy {
     private final Deque<Job> comparisons = new ArrayDeque<>();
     private final Deque<Job> rewards = new ArrayDeque<>();
     /** For each path with new code. A leak shows only if its schedule hits the window each time that it is repeated. */
-private final Map<Integer, Integer> checksDue = new HashMap<>();
+    private final Map<Integer, Integer> checksDue = new HashMap<>();
 
-private final BitSet ran = new BitSet();
+    private final BitSet ran = new BitSet();
     private int read;
     private int turn;
     private int samples;
@@ -255,9 +255,11 @@ private final BitSet ran = new BitSet();
         // The guest with two CPUs counts no kmalloc objects.
         boolean newPath = seen.add(List.of(schedule.reach().context(), sample.cpus));
         int context = schedule.reach().context();
-int due = newCode ? SCHEDULES : checksDue.getOrDefault(context, 0);
-checksDue.put(context, due - 1);
-if (due > 0 || newPath) { enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0); }
+        int due = newCode ? SCHEDULES : checksDue.getOrDefault(context, 0);
+        checksDue.put(context, due - 1);
+        if (due > 0 || newPath) {
+            enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0);
+        }
         if (newCode) {
             rewards.add(new Sample(
                     sample.from,
