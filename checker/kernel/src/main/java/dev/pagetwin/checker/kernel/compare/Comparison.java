@@ -12,6 +12,7 @@ import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Visit;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.Dimension;
+import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.kernel.state.State;
@@ -32,8 +33,12 @@ import java.util.regex.Pattern;
  * The differences from the base that do not depend on when a program runs, or on which frames it gets.
  *
  * @param timed in how many transitions something differed only for those reasons
+ * @param failures those that showed while the differences were confirmed
  */
-public record Comparison(List<Change> changes, List<CostChange> costs, int timed) {
+public record Comparison(List<Change> changes, List<CostChange> costs, int timed, List<JobResult.Failed> failures) {
+    /** So many transitions that have differed in a page state are compared in full, if the search has not done that. */
+    private static final int LATE_COMPARISONS = 8;
+
     private static final List<Disturbance> DISTURBANCES =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
@@ -43,14 +48,19 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     public static Comparison of(Corpus corpus, Stop stop) {
         Vm.Image unpatched = corpus.kernels().base();
         if (unpatched == null) {
-            return new Comparison(List.of(), List.of(), 0);
+            return new Comparison(List.of(), List.of(), 0, List.of());
         }
         Capabilities kernel = corpus.kernels().features();
-        List<Transition> transitions = corpus.transitions();
+
         try (Runner tested = new Runner(corpus.kernels().tested());
                 Runner base = new Runner(unpatched)) {
             Worker worker = new Worker(corpus.kernels(), stop);
-            Pair pair = new Pair(kernel, corpus.valid(), tested, base);
+            Pair pair = new Pair(kernel, corpus.valid(), tested, base, new ArrayList<>());
+            corpus.transitions().stream()
+                    .filter(one -> one.reach().differs() && one.result() == Transition.Result.PASSED)
+                    .limit(LATE_COMPARISONS)
+                    .forEach(one -> corpus.add(pair.compare(one.from(), one.move(), worker)));
+            List<Transition> transitions = corpus.transitions();
             int[] timed = {0};
             List<Change> changes =
                     Change.group(kernel, transitions, (one, name) -> pair.simplified(one, name, worker), one -> {
@@ -69,11 +79,20 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             return new Comparison(
                     changes,
                     CostChange.of(transitions, (one, metric) -> !stop.requested() && pair.lasts(one, metric)),
-                    timed[0]);
+                    timed[0],
+                    pair.failures);
         }
     }
 
-    private record Pair(Capabilities kernel, StartStates valid, Runner tested, Runner base) {
+    private record Pair(
+            Capabilities kernel, StartStates valid, Runner tested, Runner base, List<JobResult.Failed> failures) {
+        JobResult compare(State state, Move move, Worker worker) {
+            JobResult result = worker.run(
+                    new Visit.Tour(List.of(new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE)), Budget.JOB));
+            failures.addAll(result.failures());
+            return result;
+        }
+
         /** The same calls from a start state with as many defaults as leave an observable different. */
         Transition simplified(Transition example, String name, Worker worker) {
             tested.close();
@@ -84,9 +103,8 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                 if (start != null
                         && start.unusual().size()
                                 < best.from().start().unusual().size()) {
-                    Visit.Plan plan = new Visit.Plan(
-                            new State(start, best.from().moves()), List.of(best.move()), Visit.Checks.COMPARE);
-                    for (JobResult.Made made : worker.run(new Visit.Tour(List.of(plan), Budget.JOB))
+                    for (JobResult.Made made : compare(
+                                    new State(start, best.from().moves()), best.move(), worker)
                             .transitions()) {
                         best = Change.has(made.transition().differences(), name) ? made.transition() : best;
                     }
@@ -140,11 +158,19 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             });
         }
 
-        private static Subject.Observed repeat(
-                Runner runner, Transition transition, Program whole, Disturbance disturbance) {
+        private Subject.Observed repeat(Runner runner, Transition transition, Program whole, Disturbance disturbance) {
             Program delayed = disturbance.delay(whole);
             Program path = Slice.through(delayed, transition.program().calls().size());
-            return new Subject(runner, any -> {}).observe(disturbance.earlier(whole.setup()), path, delayed);
+            Program earlier = disturbance.earlier(whole.setup());
+            Subject.Observed seen = new Subject(runner, any -> {}).observe(earlier, path, delayed);
+            if (runner == tested && seen.outcome().failure() != null) {
+                failures.add(new JobResult.Failed(
+                        List.of(earlier),
+                        seen.outcome().program(),
+                        seen.outcome().failures(),
+                        null));
+            }
+            return seen;
         }
     }
 

@@ -70,8 +70,8 @@ public record RaceComparison(State from, Race race) implements Job {
         if (base == null) {
             return;
         }
-        Map<Observable, String> theirs = run(base, race);
-        Map<Observable, String> unseen = new LinkedHashMap<>(run(worker.tested(), race));
+        Map<Observable, String> theirs = run(worker, base, race);
+        Map<Observable, String> unseen = new LinkedHashMap<>(run(worker, worker.tested(), race));
         unseen.entrySet().removeAll(theirs.entrySet());
         // A patch that makes the second call sleep lets the first go on. On the base that takes the other order.
         List<Race> roles = Stream.concat(Stream.of(race), Stream.ofNullable(race.swapped()))
@@ -133,7 +133,7 @@ public record RaceComparison(State from, Race race) implements Job {
                 .sorted(Comparator.comparingInt(one -> Math.abs(one - own)))
                 .toList()) {
             Map<Observable, String> shown =
-                    unseen.isEmpty() || worker.spent(LIMIT) ? Map.of() : run(subject, role.at(delay, 0));
+                    unseen.isEmpty() || worker.spent(LIMIT) ? Map.of() : run(worker, subject, role.at(delay, 0));
             if (shown.isEmpty()) {
                 return unseen.isEmpty();
             }
@@ -142,7 +142,11 @@ public record RaceComparison(State from, Race race) implements Job {
         return true;
     }
 
-    private static Map<Observable, String> run(Subject subject, Race race) {
-        return outcome(race, subject.run(race.path(), race.observed()));
+    private static Map<Observable, String> run(Worker worker, Subject subject, Race race) {
+        Outcome outcome = subject.run(race.path(), race.observed());
+        if (subject == worker.tested()) {
+            worker.report(List.of(), outcome, null);
+        }
+        return outcome(race, outcome);
     }
 }

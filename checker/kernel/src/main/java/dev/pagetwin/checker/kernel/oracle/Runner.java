@@ -382,13 +382,15 @@ public final class Runner implements AutoCloseable {
         return null;
     }
 
-    /** Whether this is needed depends on earlier work, so it must not count towards a budget. */
+    /** Whether this is needed depends on earlier work, so it must not count towards a budget or the coverage. */
     private Reading again(List<Program> programs) {
         long before = cost;
+        BitSet ran = (BitSet) coverage.clone();
         Reading crashed = start(programs);
         Reading reading =
                 crashed == null ? settled(programs.get(programs.size() - 1).setup()) : crashed;
         cost = before;
+        coverage.and(ran);
         return reading;
     }
 

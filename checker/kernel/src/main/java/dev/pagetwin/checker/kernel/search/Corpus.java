@@ -85,7 +85,7 @@ public final class Corpus {
         return kernels;
     }
 
-    void add(JobResult result) {
+    public void add(JobResult result) {
         total.coverage().or(result.coverage());
         total.branches().addAll(result.branches());
         total.statistics().add(result.statistics());
@@ -122,7 +122,7 @@ public final class Corpus {
             }
         }
         hit |= one.ranPatch();
-        entered |= one.ranPatch() || one.reach().context() != 0;
+        entered |= !one.idle() && distance != Distance.FAR;
         changesBehaviour |= differs && one.ranPatch();
         boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
         int rank =
@@ -227,6 +227,13 @@ public final class Corpus {
     /** Whether the way to a state may show a security bug. */
     public boolean isPrivate(State state) {
         return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
+    }
+
+    /** How many transitions differ from the base, and cannot be shown. */
+    public long privateDifferences() {
+        return transitions.values().stream()
+                .filter(one -> !one.differences().isEmpty() && isPrivate(one.after()))
+                .count();
     }
 
     /** Shortest first. One that goes on from a private failure counts as one too, even if it was made before. */

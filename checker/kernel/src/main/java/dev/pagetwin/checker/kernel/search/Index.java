@@ -50,7 +50,8 @@ public record Index(
                 .flatMapToInt(row -> IntStream.of(row.counterexamples))
                 .mapToObj(passing::get)
                 .forEach(names::remove);
-        return names;
+        // If none enters them, they may still have prepared what all programs use.
+        return rows.stream().anyMatch(row -> wanted.test(row.function)) ? names : Set.of();
     }
 
     /** The programs for some functions, which take turns. */

@@ -95,8 +95,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
 
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
-        Outcome outcome =
-                worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.FEW_LEAK_READINGS);
+        Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
         List<Failure> late = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();

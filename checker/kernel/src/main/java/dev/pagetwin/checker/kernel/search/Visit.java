@@ -135,11 +135,14 @@ public final class Visit {
                     .resume(path, (paired || comparing ? observed : after.program()).then(after.readBack()));
         }
         List<PageState> pages = List.of();
+        boolean baseFails = false;
         if (idle || paired || comparing) {
             Behaviour now = Behaviour.of(observed, ours.trace(), index, Map.of());
             pages = now.pages();
             if (paired && base != null) {
-                Trace old = base.run(path, observed).trace();
+                Outcome theirs = base.run(path, observed);
+                Trace old = theirs.trace();
+                baseFails = theirs.failure() != null;
                 reach = onBase(
                         reach,
                         old,
@@ -153,7 +156,7 @@ public final class Visit {
                         || !trace.code()
                                 .within(worker.kernels().patch().changed())
                                 .isEmpty());
-        Subject asked = ours.failure() != null || doubted ? worker.base() : null;
+        Subject asked = ours.failure() != null || baseFails || doubted ? worker.base() : null;
         Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
         result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
         add(

@@ -24,6 +24,8 @@ import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -273,8 +275,13 @@ public final class BreadthFirst implements Strategy {
 
     private List<Plan> follow(Transition one) {
         State after = one.after();
+        // Of an idle transition it is not known which call has reached the patch.
+        Set<CallType> types =
+                new HashSet<>(one.program().calls().stream().map(Call::type).toList());
         Stream<Move> similar = offered(alphabet(one.from()).all()).stream()
-                .filter(move -> move.type() == one.move().type());
+                .filter(move -> one.idle()
+                        ? types.remove(move.type())
+                        : move.type() == one.move().type());
         Stream<Move> next = Stream.of(
                         Stream.of(one.move()),
                         reaching(after, STATES),
@@ -289,7 +296,7 @@ public final class BreadthFirst implements Strategy {
         return List.of(
                 plan(
                         one.from(),
-                        Stream.concat(similar.limit(STATES), reaching(one.from(), FEW_CALLS)),
+                        Stream.concat(similar.limit(one.idle() ? MANY_CALLS : STATES), reaching(one.from(), FEW_CALLS)),
                         Checks.DIRECTED),
                 plan(after, next, one.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED));
     }

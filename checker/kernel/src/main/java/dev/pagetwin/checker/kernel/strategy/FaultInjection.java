@@ -169,6 +169,9 @@ public final class FaultInjection implements Strategy {
     @Override
     public Map<String, Long> leftOut() {
         return new TreeMap<>(Map.of(
-                "leak checks of error paths", errorPaths.waiting(), "calls with further failures to inject", capped));
+                "leak checks of error paths",
+                errorPaths.waiting(),
+                "calls with further failures to inject",
+                capped + calls.waiting() + seeds.size()));
     }
 }

@@ -134,7 +134,8 @@ public final class Races implements Strategy {
                             .limit(1)
                             .forEach(chosen::add));
         }
-        return chosen;
+        // A job in a costly state ends before the last.
+        return dice.shuffled(chosen);
     }
 
     /**

@@ -17,6 +17,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Replays saved counterexamples, each once. */
@@ -82,8 +83,10 @@ public final class Replay implements Strategy {
 
     @Override
     public Map<String, Long> leftOut() {
-        return Map.of(
+        return new TreeMap<>(Map.of(
                 "counterexamples with no path of their own through the changed functions",
-                (long) possible - inputs.size());
+                (long) possible - inputs.size(),
+                "counterexamples for which the budget did not suffice",
+                (long) inputs.size() - sent));
     }
 }

@@ -79,9 +79,17 @@ class ComparisonTest {
     }
 
     @Test
+    void aFailureThatOnlyADisturbanceShowsIsKept() {
+        assertThat(compare("count made_up on fork; warning late on sleep, fork", "fork")
+                        .failures())
+                .isNotEmpty()
+                .allMatch(failed -> failed.ours().get(0).title().equals("WARNING in late"));
+    }
+
+    @Test
     void whatADisturbanceEndsIsNoChange() {
         assertThat(compare("undisturbed-count made_up on fork; undisturbed-slow 20000 on fork", "fork"))
-                .isEqualTo(new Comparison(List.of(), List.of(), 1));
+                .isEqualTo(new Comparison(List.of(), List.of(), 1, List.of()));
     }
 
     @ParameterizedTest

@@ -26,6 +26,7 @@ import dev.pagetwin.checker.kernel.strategy.Races;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.checker.kernel.strategy.Replay;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;
 import java.nio.file.Path;
@@ -159,7 +160,12 @@ final class KernelSearch {
         Journal journal = store == null ? null : new Journal(store, engine, context.stop());
         run.releaseVms();
         OverallProgress.stage(context, 0.85);
-        triage.run(scheduler, journal == null ? engine : journal, budget, () -> journal == null ? 0 : journal.reused());
+        Comparison comparison = triage.run(
+                corpus,
+                scheduler,
+                journal == null ? engine : journal,
+                budget,
+                () -> journal == null ? 0 : journal.reused());
         if (journal != null) {
             run.summary()
                     .line(
@@ -171,9 +177,7 @@ final class KernelSearch {
                 .filter(entry -> entry.transition().ranPatch() && entry.rank() <= 2)
                 .forEach(entry -> run.sample(entry.transition().program()));
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
-        context.progress().at("confirming differences", 0, 0);
-        // After --fail-fast has ended the search, nobody waits for the rest.
-        Comparison comparison = triage.endedEarly() ? null : Comparison.of(corpus, context.stop());
+
         new SearchReport(corpus, scheduler.rows(), starts, depth, comparison, triage).addTo(run, policy);
         run.findFixed(triage.ofBase());
     }
@@ -185,7 +189,7 @@ final class KernelSearch {
         if (base == null || vm == null) {
             return null;
         }
-        Campaign ofBase = new Campaign(vm, null, run.features(), Patch.NONE);
+        Campaign ofBase = new Campaign(vm.withChangedCode(new BitSet()), null, run.features(), Patch.NONE);
         Store store = new Store(tree.cache, ofBase, run.summary()::problem);
         String name = "index-"
                 + Digest.of(
@@ -194,9 +198,13 @@ final class KernelSearch {
                                 .map(input -> input.name() + input.text())
                                 .collect(Collectors.joining()));
         Index index = store.read(name, Index.class);
-        if (index == null) {
+        if (index != null) {
+            return index;
+        }
+        // VMs of its own, since those of the base report the code that this patch changes.
+        try (VmPool vms = new VmPool(ofBase.vm())) {
             Index.Builder builder = new Index.Builder(base.functions(), context.progress(), context.stop());
-            Corpus all = new Corpus(new Kernels(run.features(), Patch.NONE, base.image(), null), true);
+            Corpus all = new Corpus(new Kernels(run.features(), Patch.NONE, vms, null), true);
             Dice dice = new Dice(tree.seed);
             List<StartState> starts = all.valid().covering(dice.split());
             run.releaseVms();

@@ -45,7 +45,7 @@ final class Redaction {
         boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding, false));
         return all.stream()
                 .filter(one -> one.result() != Transition.Result.FAILED_PRIVATELY)
-                .filter(one -> !fixes || one.result() != Transition.Result.PASSED)
+                .filter(one -> !fixes || one.result() == Transition.Result.COMPARED || one.failed())
                 .toList();
     }
 }

@@ -278,11 +278,15 @@ record SearchReport(
                 json.add(json(change, culprit, file));
             }
         }
-        if (compared || !tests.isEmpty()) {
+        long hidden = corpus.privateDifferences();
+        leftOut(run.summary(), hidden, "transitions that differ from the base after a failure that is kept private");
+        if (compared && hidden == 0 || !tests.isEmpty()) {
             run.summary().compared(tests, policy.strict);
         } else if (policy.strict) {
-            run.summary()
-                    .add(TestResult.of("comparison", Verdict.INCONCLUSIVE, "no transition was compared with the base"));
+            String why = compared
+                    ? "some differences from the base cannot be shown"
+                    : "no transition was compared with the base";
+            run.summary().add(TestResult.of("comparison", Verdict.INCONCLUSIVE, why));
         }
         return json;
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.kernel.compare.Comparison;
 import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.search.Corpus;
 import dev.pagetwin.checker.kernel.search.Engine;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Watches a search: it takes each failure to the judge, saves it at once, shows the progress, and says when to end. */
 final class Triage implements Scheduler.Listener {
@@ -46,14 +48,24 @@ final class Triage implements Scheduler.Listener {
         this.bugs = new Bugs(run.judge(), files);
     }
 
-    /** Runs the search, and reports its bugs even if QEMU fails. {@code saved} counts the steps that a journal had. */
-    void run(Scheduler scheduler, Engine engine, Budget budget, LongSupplier saved) {
+    /**
+     * Runs the search, and reports its bugs even if QEMU fails.
+     *
+     * @param saved counts the steps that a journal had
+     * @return null if it has {@link #endedEarly}: nobody then waits for the rest
+     */
+    @Nullable
+    Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, Budget budget, LongSupplier saved) {
         reused = saved;
         start = System.nanoTime();
         boolean whole = false;
         try {
             scheduler.run(engine, budget, this);
+            context.progress().at("confirming differences", 0, 0);
+            Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
+            Stream.ofNullable(comparison).forEach(found -> judge(Strategy.Name.BREADTH_FIRST, found.failures()));
             whole = true;
+            return comparison;
         } finally {
             bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
             files.end(whole).forEach(run.summary()::unshrunk);
@@ -62,8 +74,12 @@ final class Triage implements Scheduler.Listener {
 
     @Override
     public long take(Strategy.Name strategy, JobResult result) {
+        return judge(strategy, result.failures());
+    }
+
+    private long judge(Strategy.Name strategy, List<JobResult.Failed> failures) {
         long before = run.cost();
-        for (JobResult.Failed failure : result.failures()) {
+        for (JobResult.Failed failure : failures) {
             if (failure.ours().isEmpty()) {
                 Stream.ofNullable(failure.theirs()).forEach(this::failsOnBase);
             } else if (!endedEarly() && !isRepeat(failure)) {
