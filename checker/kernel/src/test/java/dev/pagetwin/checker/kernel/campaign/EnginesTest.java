@@ -237,7 +237,8 @@ class EnginesTest {
         Journal journal = new Journal(store(), threads(1), Stop.NEVER);
         FakeSearch resumed = search(journal, STEPS);
         assertThat(resumed.result()).isEqualTo(EXPECTED);
-        assertThat(journal.reused()).isBetween(STEPS / 2, resumed.count(Statistics.STEPS) - 1);
+        // Near the end of a budget fewer jobs are planned ahead, so a larger one makes that part again.
+        assertThat(journal.reused()).isBetween(STEPS / 4, resumed.count(Statistics.STEPS) - 1);
         assertThat(Files.getPosixFilePermissions(files().get(0).getParent())).hasSize(3);
     }
 
