@@ -51,7 +51,7 @@ public final class Compatibility {
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
                         ? allowsResult(soFar, call, difference)
                         : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
-                return allowed ? null : new Violation(difference, message(call, difference)).inCall(i);
+                return allowed || lostToPoison(soFar, call, difference) ? null : new Violation(difference, message(call, difference)).inCall(i);
             }
         }
         return null;
@@ -85,6 +85,25 @@ public final class Compatibility {
         return null;
     }
 
+    /**
+     * A page survives a memory failure only if it has a clean copy in swap or in its file, and whether to keep one is the
+     * kernel's choice. Its loss must be reported, so other data is still a regression. Source: {@code memory_failure}.
+     */
+    private static boolean lostToPoison(Program program, Call call, Mismatch now) {
+        boolean fault = now.kind() == Kind.WRONG_FAULT;
+        boolean reported = fault
+                ? Set.of(Fault.SIGBUS, Fault.ERROR).contains(Fault.values()[(int) now.found()])
+                : now.kind() == Kind.WRONG_RESULT
+                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(now.found()));
+        Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
+        return reported
+                && poisoned(program, fault ? pages.page(now.page()) : pages);
+    }
+
+    private static boolean poisoned(Program program, Range pages) {
+        return reaches(program, pages, call -> call.type() == CallType.HWPOISON);
+    }
+
     /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
         if (result.allowed().get(0) < 0 || result.found() >= 0) {
@@ -97,7 +116,7 @@ public final class Compatibility {
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
                 mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
-            case MLOCK -> mayUserfault(program, call.range()) ? List.of("ENOMEM") : List.of();
+            case MLOCK -> mayUserfault(program, call.range()) || poisoned(program, call.range()) ? List.of("ENOMEM") : List.of();
             default -> List.of();
         };
         return errors.contains(Errno.text(result.found()));

@@ -47,6 +47,13 @@ class CompatibilityTest {
             false | unchecked=yes | uffd.move: 1 > EBUSY
             false | unchecked=yes | uffd.continue: 1 > EFAULT
             false | unchecked=yes | hwpoison: ok > EBUSY
+            false | unchecked=yes | store data=1; hwpoison; load: 1 > SIGBUS
+            true  | unchecked=yes | store data=1; hwpoison; load: 1 > 0
+            true  | unchecked=yes | hwpoison; load: 0 > SIGSEGV
+            true  | unchecked=yes pages=2 | hwpoison va=1; load: 0 > SIGBUS
+            false | unchecked=yes | hwpoison; madvise.populate-read: ok > EHWPOISON
+            true  | unchecked=yes | hwpoison; madvise.populate-read: ok > EINVAL
+            false | unchecked=yes | hwpoison; mlock populate=yes: ok > ENOMEM
             false | unchecked=yes | uffd.register; mlock populate=yes: ok > ENOMEM
             true  | unchecked=yes | mlock populate=yes: ok > ENOMEM
             false | pages=1       | uffd.register; madvise.populate-read: ok > EFAULT
