@@ -1,21 +1,31 @@
 package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
 public final class VmPool implements Vm.Image, AutoCloseable {
+    private static final Call PLAIN = Call.of(CallType.SETUP);
+
     private final Vm.Image image;
     private final Map<Call, Deque<Vm>> idle = new HashMap<>();
 
+    private final Deque<FutureTask<Vm>> ahead = new ConcurrentLinkedDeque<>();
     private @Nullable String symbols;
     private @Nullable VmPool recording;
+    private volatile boolean closed;
 
     public VmPool(Vm.Image image) {
         this.image = image;
@@ -24,7 +34,34 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public Vm boot(Call setup) {
         Vm vm = take(setup);
+        FutureTask<Vm> booting = vm == null && setup.equals(PLAIN) ? ahead.poll() : null;
+        vm = booting == null ? vm : booted(booting);
         return vm == null ? image.boot(setup) : vm;
+    }
+
+    /** Lets another thread boot a VM of the plain setup. Whoever needs it before that has begun boots it itself. */
+    public void bootAhead(Executor helpers) {
+        FutureTask<Vm> booting = new FutureTask<>(() -> {
+            if (closed) {
+                throw new CancellationException();
+            }
+            return image.boot(PLAIN);
+        });
+        ahead.add(booting);
+        helpers.execute(booting);
+    }
+
+    /** Null if the boot has failed. It fails again for a caller that wants to know why. */
+    private static @Nullable Vm booted(FutureTask<Vm> booting) {
+        try {
+            booting.run();
+            return booting.get();
+        } catch (ExecutionException failed) {
+            return null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return null;
+        }
     }
 
     private synchronized @Nullable Vm take(Call setup) {
@@ -77,6 +114,9 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     /** Ends the VMs that nobody uses. */
     @Override
     public synchronized void close() {
+        closed = true;
+        ahead.forEach(booting -> Stream.ofNullable(booted(booting)).forEach(Vm::close));
+        ahead.clear();
         idle.values().forEach(vms -> vms.forEach(Vm::close));
         idle.clear();
         Stream.ofNullable(recording).forEach(VmPool::close);

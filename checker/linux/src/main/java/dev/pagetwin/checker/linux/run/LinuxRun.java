@@ -42,6 +42,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -50,8 +52,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One command on a {@link LinuxTarget}. */
 final class LinuxRun implements AutoCloseable {
-    /** A shorter search judges too few calls to pass. */
-    private static final long MIN_CALLS = 4_000;
+    /** In steps. A shorter search would not reach every strategy. */
+    private static final long MIN_STEPS = 4_000;
 
     private final LinuxTarget target;
     private final LinuxTarget.Request request;
@@ -197,8 +199,9 @@ final class LinuxRun implements AutoCloseable {
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
-        Base base = bootBase();
-        return compare(Mode.CHECK, base, coverage, run -> {
+        Runner tested = tested(coverage);
+        Base base = bootBaseBeside(tested);
+        return compare(Mode.CHECK, tested, base, coverage, run -> {
             if (request.failFast()
                     && lostFeatures(base, run.features()).stream().anyMatch(TestResult::isNewFailure)) {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
@@ -220,8 +223,10 @@ final class LinuxRun implements AutoCloseable {
         if (series.patches().isEmpty()) {
             return alone(run -> new KernelSearch(run).explore(how, policy(null)));
         }
-        Base base = bootBase();
-        return compare(Mode.EXPLORE, base, coverage(), run -> new KernelSearch(run).explore(how, policy(base)));
+        PatchCoverage coverage = coverage();
+        Runner tested = tested(coverage);
+        Base base = bootBaseBeside(tested);
+        return compare(Mode.EXPLORE, tested, base, coverage, run -> new KernelSearch(run).explore(how, policy(base)));
     }
 
     private SearchReport.Policy policy(@Nullable Base base) {
@@ -244,13 +249,16 @@ final class LinuxRun implements AutoCloseable {
     }
 
     KernelReport replay(List<KernelInput> inputs) {
-        return series.patches().isEmpty()
-                ? alone(run -> new KernelReplay(run).replay(inputs, false))
-                : compare(
-                        Mode.REPLAY,
-                        bootBase(),
-                        coverage(),
-                        run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange()));
+        if (series.patches().isEmpty()) {
+            return alone(run -> new KernelReplay(run).replay(inputs, false));
+        }
+        PatchCoverage coverage = coverage();
+        return compare(
+                Mode.REPLAY,
+                tested(coverage),
+                bootBase(),
+                coverage,
+                run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange()));
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
@@ -276,6 +284,28 @@ final class LinuxRun implements AutoCloseable {
                         request.settings().stream().map(Setting::path),
                         Stream.of(request.append().split("\\s+")))
                 .toList();
+    }
+
+    private Runner tested(PatchCoverage coverage) {
+        return runner(vm(patched).withChangedCode(union(coverage.changedCode(), coverage.branches(stacks))));
+    }
+
+    /** Until the search starts only this thread has work, so a second one boots the VMs that both will need. */
+    private @Nullable Base bootBaseBeside(Runner tested) {
+        if (search.cluster() != null || search.threads(context) == 1) {
+            return bootBase();
+        }
+        ExecutorService helper = Executors.newSingleThreadExecutor();
+        Consumer<Runner> bootAhead =
+                runner -> Stream.ofNullable(runners.get(runner)).forEach(vms -> vms.bootAhead(helper));
+        try {
+            Stream.of(tested, tested).forEach(bootAhead);
+            Base base = bootBase();
+            Stream.ofNullable(base).map(Base::runner).forEach(bootAhead);
+            return base;
+        } finally {
+            helper.shutdown();
+        }
     }
 
     private @Nullable Base bootBase() {
@@ -372,10 +402,9 @@ final class LinuxRun implements AutoCloseable {
         return summary.report(summary.tests().stream().map(this::withLines).toList(), context, "");
     }
 
-    private KernelReport compare(Mode mode, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
-        BitSet changedCode = coverage.changedCode();
-        changedCode.or(coverage.branches(stacks));
-        Runner runner = runner(vm(patched).withChangedCode(changedCode));
+    private KernelReport compare(
+            Mode mode, Runner runner, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
+
         KnobSurvey survey =
                 new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
         TestResult handlers = null;
@@ -388,7 +417,7 @@ final class LinuxRun implements AutoCloseable {
         // A kernel that does not boot has failed the survey too.
         if (base != null && handlers != null && goesOn()) {
             all.tests().add(handlers);
-            searchWithKnobs(mode, survey, changedCode, base, coverage);
+            searchWithKnobs(mode, survey, runner.image().changedCode(), base, coverage);
         } else {
             coverage.knobs()
                     .forEach(knob -> summary.line(
@@ -456,7 +485,7 @@ final class LinuxRun implements AutoCloseable {
     private @Nullable Long share(boolean whole) {
         Long steps = context.budget().steps();
         long calls = steps == null ? Budget.FOR_PATCH.steps() : steps;
-        return whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_CALLS), calls / 4));
+        return whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_STEPS), calls / 4));
     }
 
     /** Returns the results that can change the verdict. Each names the values of the knobs. */

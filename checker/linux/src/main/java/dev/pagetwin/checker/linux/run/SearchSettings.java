@@ -33,11 +33,16 @@ public record SearchSettings(
     /** {@code kernels} are those of the campaign, with the VMs of this process. */
     Engine engine(Campaign campaign, Kernels kernels, RunContext context) {
         Cluster remote = cluster;
-        Integer given = context.threads();
-        int threads =
-                given != null ? given : remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
+        int threads = threads(context);
         return remote == null
                 ? new Engine.Threads(kernels, threads, context.stop())
                 : new ClusterEngine(remote, threads, campaign, cache, mirror, context.stop());
+    }
+
+    /** How many jobs run at a time. */
+    int threads(RunContext context) {
+        Cluster remote = cluster;
+        Integer given = context.threads();
+        return given != null ? given : remote == null ? Runtime.getRuntime().availableProcessors() : remote.cores();
     }
 }
