@@ -34,6 +34,10 @@ public final class Shrinker {
     private static final long BUDGET = 50_000;
 
     private static final long BUDGET_IF_KNOWN = 2500;
+
+    /** A kernel that spins is slow to emulate, and does so until the watchdog ends it. This allows two such runs. */
+    private static final long BUDGET_IF_STALL = 12_000;
+
     private static final int SHORT = 40;
 
     private final Runner runner;
@@ -120,9 +124,13 @@ public final class Shrinker {
         } while (size() < before);
         // A cache that is still filling passes for a leak in a few runs.
         return failing.stream()
-                .flatMap(finding -> Stream.ofNullable(finding.repeatedOn(runner)))
+                .flatMap(finding -> Stream.ofNullable(stalls() ? finding : finding.repeatedOn(runner)))
                 .findFirst()
                 .orElse(start);
+    }
+
+    private boolean stalls() {
+        return failure.kind() == Failure.Kind.STALL;
     }
 
     private int size() {
@@ -136,7 +144,7 @@ public final class Shrinker {
 
     private boolean attempt(List<Program> before, Program edited) {
         long spent = runner.cost() - costAtStart;
-        if (spent > BUDGET
+        if (spent > (stalls() ? BUDGET_IF_STALL : BUDGET)
                 || spent > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure))
                 || stop.requested()) {
             return false;
