@@ -33,11 +33,13 @@ public final class DeletedLines {
 
     /** The instructions of those that have not run, if the base has run these. */
     public BitSet missed(BitSet ran) {
-        return counted.isEmpty()
-                ? new BitSet()
-                : back.instructions(back.measure(ran).lines().stream()
-                        .filter(line -> line.status() == Status.NEVER_RAN && counts(line))
-                        .toList());
+        return counted.isEmpty() ? new BitSet() : missedIn(back.measure(ran));
+    }
+
+    private BitSet missedIn(CoverageReport report) {
+        return back.instructions(report.lines().stream()
+                .filter(line -> line.status() == Status.NEVER_RAN && counts(line))
+                .toList());
     }
 
     /** Runs programs on the base until all have run, and adds the instructions to {@code ran}. */
@@ -46,7 +48,8 @@ public final class DeletedLines {
             return;
         }
         base.vm().bootTrace().addCoverageTo(ran);
-        BitSet missed = missed(ran);
+        // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
+        BitSet missed = missedIn(back.lines(ran));
         // Each change of the boot settings may cost a boot.
         List<Program> ordered = programs.stream()
                 .distinct()
