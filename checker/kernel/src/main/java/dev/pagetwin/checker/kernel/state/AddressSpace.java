@@ -282,17 +282,33 @@ public final class AddressSpace {
                     .forEach(mm -> reading.add(Call.of(CallType.EXIT).with(Arg.MM, mm)));
         }
         reading.addAll(readBack(own));
+        reading.addAll(readFileBack());
         if (memory.hugetlb() || made(CallType.MLOCK)) {
             reading.add(byAny(memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK));
         }
         return reading;
     }
 
+    /** MADV_PAGEOUT does not find the pages of a file that the last call has unmapped, so they are mapped again. */
+    private List<Call> readFileBack() {
+        CallType last = calls.get(calls.size() - 1).type();
+        Call mmap = mapping.mmap().with(Arg.MM, processes().get(0));
+        boolean unmaps = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
+        if (!unmaps || !mmap.is(Arg.MAP, "shared") || memory.hugetlb() || !memory.defines(mmap)) {
+            return List.of();
+        }
+        List<Call> reads = samples(mmap.range()).stream()
+                .map(page -> on(Call.of(CallType.READ), page))
+                .toList();
+        return Stream.of(List.of(mmap), reads, eviction(accessed(mmap.range())), reads)
+                .flatMap(List::stream)
+                .toList();
+    }
+
     private List<Call> readBack(List<Range> windows) {
         List<Call> reading = eviction(
                 windows.stream().flatMap(window -> accessed(window).stream()).toList());
-        List<Range> pages =
-                windows.stream().flatMap(window -> samples(window).stream()).toList();
+        List<Range> pages = windows.stream().flatMap(this::pagesToRead).toList();
         for (Range page : pages) {
             if (vma(page).mapped() && !vma(page).has(Vma.Flag.READ)) {
                 reading.add(on(Call.of(CallType.MPROTECT), page));
@@ -310,6 +326,15 @@ public final class AddressSpace {
         return reading;
     }
 
+    /** A batch that is off by one shows only at the edges of the last call's range. */
+    private Stream<Range> pagesToRead(Range window) {
+        Range last = calls.get(calls.size() - 1).range();
+        Stream<Range> edges = Stream.of(last.va() - 1, last.va(), last.end() - 1, last.end())
+                .filter(va -> window.va() <= va && va < window.end())
+                .map(va -> window.page(va - window.va()));
+        return Stream.concat(samples(window).stream(), edges).distinct();
+    }
+
     private List<Call> eviction(List<Range> ranges) {
         List<Call> evicting = new ArrayList<>();
         if (!memory.hugetlb()) {
@@ -318,10 +343,8 @@ public final class AddressSpace {
             // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
             if ((memory.setup().has(Arg.SLOW_IO) || made(CallType.KSM)) && kernel.has(Feature.MEMCG)) {
                 Call age = byAny(CallType.INSPECT).with(Arg.WALK, "clear_refs");
-                Call reclaim = byAny(CallType.RECLAIM)
-                        .with(
-                                Arg.LEN,
-                                ranges.stream().mapToInt(Range::len).max().orElse(1));
+                int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
+                Call reclaim = byAny(CallType.RECLAIM).with(Arg.LEN, pages);
                 evicting.addAll(made(CallType.KSM) ? List.of(age, reclaim) : List.of(reclaim));
             }
         }

@@ -92,7 +92,8 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         if (start.is("guest=tagging")) {
             conditions.add(Condition.GUEST);
         }
-        Set<Integer> processes = new TreeSet<>(start.is("sharing=forked,mapped-twice") ? Set.of(0, 1) : Set.of(0));
+        Set<Integer> processes =
+                new TreeSet<>(start.is("sharing=forked,tail-forked,mapped-twice") ? Set.of(0, 1) : Set.of(0));
         boolean registered = start.get("vma").name().startsWith("uffd") || start.is("neighbour=userfaultfd");
         boolean pinned = start.is("sharing=pinned");
         for (Move move : state.moves()) {
