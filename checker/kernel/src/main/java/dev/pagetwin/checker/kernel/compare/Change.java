@@ -20,10 +20,12 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
@@ -104,7 +106,7 @@ public record Change(
     }
 
     /**
-     * Covers the transitions that differ with few changes. One cause moves many observables, so each transition is in
+     * Covers the transitions that differ with few changes. One cause moves many observables, so a transition is mostly in
      * one change only: that of its result or data if these differ, else that of its most widespread observable.
      *
      * @param transitions shortest first
@@ -118,7 +120,12 @@ public record Change(
             Function<Transition, List<Difference>> lasting) {
         List<Transition> left = new ArrayList<>(transitions);
         Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
-        Function<Transition, List<Difference>> differences = one -> confirmed.getOrDefault(one, one.differences());
+        Set<String> explained = new HashSet<>();
+        Function<Transition, List<Difference>> differences =
+                one -> confirmed.getOrDefault(one, one.differences()).stream()
+                        .filter(difference ->
+                                !explained.contains(difference.observable().name()))
+                        .toList();
         List<Change> changes = new ArrayList<>();
         while (true) {
             left.removeIf(one -> differences.apply(one).isEmpty());
@@ -139,8 +146,13 @@ public record Change(
             if (!members.isEmpty()) {
                 Transition simpler = simplified.apply(members.get(0), name);
                 Transition example = has(confirmed.computeIfAbsent(simpler, lasting), name) ? simpler : members.get(0);
-                changes.add(of(kernel, name, example, members, differences));
-                left.removeIf(one -> has(differences.apply(one), name));
+                Change change = of(kernel, name, example, members, differences);
+                changes.add(change);
+                // A counter that differs everywhere must not stand for what happens to the pages.
+                boolean whole = concernsPages(differences.apply(example));
+                left.removeIf(
+                        one -> has(differences.apply(one), name) && (whole || !concernsPages(differences.apply(one))));
+                explained.addAll(whole ? Set.of() : change.names());
             }
         }
 
@@ -185,6 +197,12 @@ public record Change(
                         .thenComparing(Observable::category))
                 .orElseThrow()
                 .name();
+    }
+
+    private static boolean concernsPages(List<Difference> differences) {
+        return differences.stream()
+                .map(one -> one.observable().category())
+                .anyMatch(category -> category == Category.PAGE_STATE || category.compareTo(Category.DATA) <= 0);
     }
 
     static boolean has(List<Difference> differences, String name) {

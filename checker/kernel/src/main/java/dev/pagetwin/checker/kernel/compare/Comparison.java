@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.compare;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
+import dev.pagetwin.checker.kernel.observe.Costs;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Budget;
@@ -36,8 +37,8 @@ import java.util.regex.Pattern;
  * @param failures those that showed while the differences were confirmed
  */
 public record Comparison(List<Change> changes, List<CostChange> costs, int timed, List<JobResult.Failed> failures) {
-    /** So many transitions that have differed in a page state are compared in full, if the search has not done that. */
-    private static final int LATE_COMPARISONS = 8;
+    /** So many transitions that are due are compared after the search, each with another path or type of call. */
+    private static final int LATE_COMPARISONS = 32;
 
     private static final List<Disturbance> DISTURBANCES =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
@@ -56,8 +57,11 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                 Runner base = new Runner(unpatched)) {
             Worker worker = new Worker(corpus.kernels(), stop);
             Pair pair = new Pair(kernel, corpus.valid(), tested, base, new ArrayList<>());
+            Set<List<Object>> kinds = new HashSet<>();
             corpus.transitions().stream()
-                    .filter(one -> one.reach().differs() && one.result() == Transition.Result.PASSED)
+                    .filter(Comparison::isDue)
+                    .filter(one ->
+                            kinds.add(List.of(one.reach().path(), one.move().type())))
                     .limit(LATE_COMPARISONS)
                     .forEach(one -> corpus.add(pair.compare(one.from(), one.move(), worker)));
             List<Transition> transitions = corpus.transitions();
@@ -82,6 +86,11 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                     timed[0],
                     pair.failures);
         }
+    }
+
+    /** Whether a transition has differed in a page state, and was not compared in full. */
+    public static boolean isDue(Transition one) {
+        return one.reach().differs() && one.result() == Transition.Result.PASSED;
     }
 
     private record Pair(
@@ -133,12 +142,12 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
          * Of instructions, at least half of the difference must stay. A refill of the per-CPU page lists costs more
          * than many calls, and the boot decides which call has to make it.
          */
-        boolean lasts(Transition transition, Transition.Metric metric) {
-            if (metric != Transition.Metric.INSTRUCTIONS) {
-                return metric == Transition.Metric.INVALIDATIONS
+        boolean lasts(Transition transition, Costs.Metric metric) {
+            if (metric != Costs.Metric.INSTRUCTIONS) {
+                return metric == Costs.Metric.INVALIDATIONS
                         || !lasting(transition).isEmpty();
             }
-            Transition.Costs first = transition.cost();
+            Costs first = transition.cost();
             long difference = first == null ? 0 : first.difference(metric);
             int index = transition.program().calls().size() + 1;
             return DISTURBANCES.stream().allMatch(disturbance -> {

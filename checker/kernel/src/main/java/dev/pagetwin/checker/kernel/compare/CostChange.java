@@ -1,7 +1,8 @@
 package dev.pagetwin.checker.kernel.compare;
 
+import dev.pagetwin.checker.kernel.observe.Costs;
+import dev.pagetwin.checker.kernel.observe.Costs.Metric;
 import dev.pagetwin.checker.kernel.search.Transition;
-import dev.pagetwin.checker.kernel.search.Transition.Metric;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.Comparator;
@@ -34,7 +35,7 @@ public record CostChange(CallType type, Metric metric, int transitions, long now
         Map<List<Object>, CostChange> byGroup = new LinkedHashMap<>();
         for (Transition transition : transitions) {
             for (Metric metric : Metric.values()) {
-                Transition.Costs cost = transition.cost();
+                Costs cost = transition.cost();
                 if (cost != null && transition.ranPatch() && !(cost.interrupted() && metric == Metric.INSTRUCTIONS)) {
                     StartState start = transition.from().start();
                     CallType type = transition.call().type();
@@ -75,7 +76,7 @@ public record CostChange(CallType type, Metric metric, int transitions, long now
     }
 
     private long distance(Transition transition) {
-        Transition.Costs cost = transition.cost();
+        Costs cost = transition.cost();
         return cost == null ? 0 : Math.abs(cost.difference(metric));
     }
 }

@@ -105,7 +105,8 @@ public record RaceComparison(State from, Race race) implements Job {
         Call first = role.calls().get(0);
         Profile profile;
         try (@Nullable Runner recorder = recording == null ? null : new Runner(recording)) {
-            profile = (recorder == null ? base : new Subject(recorder, any -> {})).profile(role.path(), first);
+            profile =
+                    (recorder == null ? base : new Subject(recorder, any -> {})).profile(role.path(), first, any -> {});
         }
         // A load or store that does not enter the kernel has no footprint.
         if (profile == null

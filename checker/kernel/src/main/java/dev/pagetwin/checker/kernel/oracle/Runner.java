@@ -210,6 +210,12 @@ public final class Runner implements AutoCloseable {
                 unchecked ? new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()) : program, trace);
     }
 
+    /** As {@link #resume}, with the timing of each call in the trace. Only crashes count. */
+    public Outcome profile(Program program) {
+        Trace trace = vm().runTo(program, program.calls().size(), true);
+        return judged(new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()), trace);
+    }
+
     private Outcome judged(Program program, Trace trace) {
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), prefixes);
         Failure earlier = outcome.failure();

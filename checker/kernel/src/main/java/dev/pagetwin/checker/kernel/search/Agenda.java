@@ -6,6 +6,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ public final class Agenda {
     private final int maxTurns;
     private final List<Item> items = new ArrayList<>();
     private final Map<Object, List<Item>> bySite = new LinkedHashMap<>();
-    private final Tally served = new Tally();
+    private final Map<Object, Integer> served = new HashMap<>();
     private final int[] turnsByType = new int[CallType.values().length];
     private int read;
     private int turns;
@@ -66,7 +67,7 @@ public final class Agenda {
                 : bySite.entrySet().stream()
                         .filter(site -> !site.getValue().isEmpty())
                         .filter(site -> site.getValue().get(0).entry.distance().compareTo(horizon) <= 0)
-                        .min(Comparator.comparingInt(site -> served.get(site.getKey())))
+                        .min(Comparator.comparingInt(site -> served.getOrDefault(site.getKey(), 0)))
                         .map(Map.Entry::getValue)
                         .orElse(items);
         Item best = from.stream()
@@ -76,7 +77,7 @@ public final class Agenda {
         if (best == null) {
             return null;
         }
-        best.sites.forEach(served::add);
+        best.sites.forEach(site -> served.merge(site, 1, Integer::sum));
         turnsByType[best.entry.transition().move().type().ordinal()]++;
         if (++best.turns == maxTurns) {
             items.remove(best);

@@ -54,6 +54,7 @@ public final class Corpus {
 
     private final Map<Integer, int[]> takenByPath = new HashMap<>();
     private final BitSet inChangedFunctions = new BitSet();
+    private final BitSet ranPlainly = new BitSet();
     private final Map<List<Object>, Integer> smallest = new HashMap<>();
     private boolean entered;
     private boolean hit;
@@ -121,7 +122,10 @@ public final class Corpus {
                 taken[value.id()]++;
             }
         }
-        hit |= one.ranPatch();
+        hit |= one.ranPatch() && !one.move().injected();
+        if (!one.idle() && !one.move().injected()) {
+            ran.within(kernels.patch().changed()).addTo(ranPlainly);
+        }
         entered |= !one.idle() && distance != Distance.FAR;
         changesBehaviour |= differs && one.ranPatch();
         boolean newCode = ran.addTo(code.computeIfAbsent(distance, any -> new BitSet()));
@@ -152,12 +156,9 @@ public final class Corpus {
             newValue |= isNew(path, value);
             newValueForType |= isNew(path, value, kind.type());
         }
+        boolean newNearby = newCode && ran.within(kernels.patch().functions()).addTo(inChangedFunctions);
         return List.of(
-                        isNew(path)
-                                | newDifference
-                                | (newCode
-                                        && ran.within(kernels.patch().functions())
-                                                .addTo(inChangedFunctions)),
+                        isNew(path) | newDifference | newNearby,
                         isNew(path, kind.type()) | simpler,
                         isNew(path, reach.context()),
                         newCode | isNew(path, kind) | newValue,
@@ -176,22 +177,20 @@ public final class Corpus {
 
     /**
      * The greatest distance that is worth work. Code for errors and races does not run by itself, so a call that
-     * enters its function counts while a changed instruction has not run. Any call does while a changed function has not.
+     * enters its function counts until plain calls have run each changed instruction. Any call counts while a changed
+     * function has not run.
      */
     public Distance horizon() {
         BitSet ran = total.coverage();
         int[] functions = kernels.patch().functions().bounds();
-        int[] changed = kernels.patch().changed().bounds();
+
         if (!entered
                 || IntStream.range(0, functions.length / 2)
                         .anyMatch(i ->
                                 ran.get(functions[2 * i], functions[2 * i + 1]).isEmpty())) {
             return Distance.FAR;
         }
-        return IntStream.range(0, changed.length / 2)
-                        .anyMatch(i -> ran.nextClearBit(changed[2 * i]) < changed[2 * i + 1])
-                ? Distance.NEAR
-                : Distance.HIT;
+        return kernels.patch().changed().missingIn(ranPlainly) > 0 ? Distance.NEAR : Distance.HIT;
     }
 
     /** The nearest that such a move has come to the patch, in any state. */
@@ -214,7 +213,7 @@ public final class Corpus {
         return transitions.containsKey(from.then(move));
     }
 
-    /** Whether a transition has run the patch. */
+    /** Whether a transition has run the patch without an injected failure. */
     public boolean hit() {
         return hit;
     }
@@ -247,9 +246,5 @@ public final class Corpus {
     /** The sum of all results, without their transitions, leads, schedules and failures. */
     public JobResult total() {
         return total;
-    }
-
-    public BitSet coverage() {
-        return total.coverage();
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
+import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -13,6 +14,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,19 +58,38 @@ public record Index(
 
     /** The programs for some functions, which take turns. */
     public List<State> entering(Predicate<KernelFunction> wanted) {
-        List<Row> found = rows.stream().filter(row -> wanted.test(row.function)).toList();
-        int most = found.stream().mapToInt(row -> row.programs.length).max().orElse(0);
-        return IntStream.range(0, most)
-                .flatMap(i ->
-                        found.stream().filter(row -> i < row.programs.length).mapToInt(row -> row.programs[i]))
-                .distinct()
-                .mapToObj(number -> State.parse(programs.get(number)))
+        List<List<Integer>> found = rows.stream()
+                .filter(row -> wanted.test(row.function))
+                .map(row -> IntStream.of(row.programs).boxed().toList())
                 .toList();
+        return inTurn(found).distinct().map(programs::get).map(State::parse).toList();
+    }
+
+    private static <T> Stream<T> inTurn(List<List<T>> lists) {
+        return IntStream.range(0, lists.stream().mapToInt(List::size).max().orElse(0))
+                .boxed()
+                .flatMap(i -> lists.stream().filter(list -> i < list.size()).map(list -> list.get(i)));
     }
 
     /** Collects the results of a search of the base. */
     public static final class Builder implements Scheduler.Listener {
-        private record Path(Transition cheapest, boolean newCode) {}
+        /** The last move of the state is the call. Its {@code traits} are the values of its start state, and its type. */
+        private record Candidate(State after, boolean idle, long cost, BitSet traits) {
+            /** A plain call that the specification judges is worth more than any saving, and only that has traits. */
+            static Candidate of(Transition one) {
+                long flaws = (one.idle() ? 4 : 0)
+                        + (one.move().injected() ? 2 : 0)
+                        + (one.program().uses(Arg.UNCHECKED) ? 1 : 0);
+                BitSet traits = new BitSet();
+                one.from().start().values().forEach(value -> traits.set(value.id(), flaws == 0));
+                traits.set(Dimension.VALUES.size() + one.move().type().ordinal(), flaws == 0);
+                long cost = (flaws << Integer.SIZE) + one.steps() + one.size();
+                return new Candidate(one.from().then(one.move()), one.idle(), cost, traits);
+            }
+        }
+
+        /** {@code others} take the path too, each with a trait that was not yet among the {@code met}. */
+        private record Path(Candidate cheapest, boolean newCode, List<Candidate> others, BitSet met) {}
 
         private final List<KernelFunction> functions;
         private final Progress progress;
@@ -107,7 +128,8 @@ public record Index(
             }
             for (JobResult.Made made : result.transitions()) {
                 if (!made.transition().failed()) {
-                    split(made.code(), (code, function) -> add(function, code, made.transition()));
+                    Candidate candidate = Candidate.of(made.transition());
+                    split(made.code(), (code, function) -> add(function, code, candidate));
                 }
             }
             for (JobResult.Replayed file : result.replayed()) {
@@ -135,50 +157,55 @@ public record Index(
         }
 
         /** An idle transition joins the paths of many calls, so it counts only for new instructions. */
-        private void add(int function, Code code, Transition transition) {
+        private void add(int function, Code code, Candidate one) {
             Map<Integer, Path> known = paths.computeIfAbsent(function, any -> new LinkedHashMap<>());
-            Path old = known.get(code.path());
-            boolean newCode = code.addTo(ranIdle) | (!transition.idle() && code.addTo(ran));
-            if (old == null
-                    ? newCode || !transition.idle() && known.size() < MAX_PATHS
-                    : cost(transition) < cost(old.cheapest)) {
-                known.put(code.path(), new Path(transition, newCode || old != null && old.newCode));
+            Path path = known.get(code.path());
+            if (path == null || one.cost < path.cheapest.cost) {
+                boolean newCode = code.addTo(ranIdle) | (!one.idle && code.addTo(ran));
+                if (path == null && !newCode && (one.idle || known.size() >= MAX_PATHS)) {
+                    return;
+                }
+                path = path == null
+                        ? new Path(one, newCode, new ArrayList<>(), new BitSet())
+                        : new Path(one, newCode || path.newCode, path.others, path.met);
+                known.put(code.path(), path);
+            }
+            // The cheapest state may be one that hides the harm of a patch, or the patch may ask who its caller is.
+            int before = path.met.cardinality();
+            path.met.or(one.traits);
+            if (path.newCode && path.met.cardinality() > before) {
+                path.others.add(one);
             }
         }
 
-        /** A plain call that the specification judges is worth more than any saving. */
-        private static long cost(Transition one) {
-            int flaws = (one.idle() ? 4 : 0)
-                    + (one.move().injected() ? 2 : 0)
-                    + (one.program().setup().has(Arg.UNCHECKED) ? 1 : 0);
-            return ((long) flaws << Integer.SIZE)
-                    + one.steps()
-                    + one.program().calls().size();
+        private static Stream<State> programs(Collection<Path> ofFunction) {
+            List<Path> sorted = ofFunction.stream()
+                    .sorted(Comparator.comparing((Path path) -> !path.newCode)
+                            .thenComparingLong(path -> path.cheapest.cost))
+                    .toList();
+            return Stream.concat(
+                            sorted.stream().map(Path::cheapest),
+                            inTurn(sorted.stream().map(Path::others).toList()))
+                    .map(Candidate::after);
         }
 
         public Index build(List<StartState> covering) {
             Map<State, Integer> numbers = new LinkedHashMap<>();
             List<Row> rows = new ArrayList<>();
-            Stream.concat(paths.keySet().stream(), replays.keySet().stream())
-                    .distinct()
-                    .sorted()
-                    .forEach(function -> rows.add(new Row(
-                            functions.get(function),
-                            paths.getOrDefault(function, Map.of()).values().stream()
-                                    .sorted(Comparator.comparing((Path path) -> !path.newCode)
-                                            .thenComparingLong(path -> cost(path.cheapest)))
-                                    .map(path -> path.cheapest.from().then(path.cheapest.move()))
-                                    .mapToInt(state -> numbers.computeIfAbsent(state, any -> numbers.size()))
-                                    .toArray(),
-                            replays.getOrDefault(function, Map.of()).values().stream()
-                                    .mapToInt(Integer::intValue)
-                                    .toArray())));
-            return new Index(
-                    covering,
-                    numbers.keySet().stream().map(State::toString).toList(),
-                    passing,
-                    rows,
-                    List.copyOf(failures.values()));
+            for (int function = 0; function < functions.size(); function++) {
+                int[] entering = programs(paths.getOrDefault(function, Map.of()).values())
+                        .mapToInt(state -> numbers.computeIfAbsent(state, any -> numbers.size()))
+                        .toArray();
+                Collection<Integer> files =
+                        replays.getOrDefault(function, Map.of()).values();
+                rows.add(new Row(
+                        functions.get(function),
+                        entering,
+                        files.stream().mapToInt(i -> i).toArray()));
+            }
+            rows.removeIf(row -> row.programs.length + row.counterexamples.length == 0);
+            List<String> texts = numbers.keySet().stream().map(State::toString).toList();
+            return new Index(covering, texts, passing, rows, List.copyOf(failures.values()));
         }
     }
 }

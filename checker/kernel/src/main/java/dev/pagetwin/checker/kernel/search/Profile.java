@@ -23,10 +23,8 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::marked).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {
-            return Math.max(
-                    0,
-                    dice.of(changed).delay()
-                            + dice.of(-1, -1, 1) * (dice.oneIn(2) ? dice.logarithmic(NEAR) : dice.below(NEAR)));
+            int distance = dice.oneIn(2) ? dice.logarithmic(NEAR) : dice.below(NEAR);
+            return Math.max(0, dice.of(changed).delay() + dice.of(-1, -1, 1) * distance);
         }
         return points.isEmpty() || dice.oneIn(3)
                 ? dice.below(length + 1)

@@ -3,10 +3,12 @@ package dev.pagetwin.checker.kernel.search;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.stop.Stop;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Gives each strategy its share of a {@link Budget}. What it runs does not depend on the {@link Engine}. */
@@ -34,36 +36,39 @@ public final class Scheduler {
     public record Row(Strategy.Name strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
     private static final class Account {
+        final Strategy.Name name;
         final Strategy strategy;
         long spent;
         long tests;
         int running;
 
-        Account(Strategy strategy) {
+        Account(Strategy.Name name, Strategy strategy) {
+            this.name = name;
             this.strategy = strategy;
         }
 
         double used() {
-            return (spent + (running + 1.0) * Budget.JOB) / Budget.share(strategy.name());
+            return (spent + (running + 1.0) * Budget.JOB) / Budget.share(name);
         }
 
         Row row() {
             long possible = strategy.possible();
-            return new Row(
-                    strategy.name(), tests, possible == 0 ? 0 : Math.max(tests, possible), spent, strategy.leftOut());
+            return new Row(name, tests, possible == 0 ? 0 : Math.max(tests, possible), spent, strategy.leftOut());
         }
     }
 
     private record Running(Account account, Job job) {}
 
     private final Corpus corpus;
-    private final List<Account> accounts;
+    private final List<Account> accounts = new ArrayList<>();
     private final Deque<Running> running = new ArrayDeque<>();
     private long spent;
 
-    public Scheduler(Corpus corpus, List<Strategy> strategies) {
+    public Scheduler(Corpus corpus, Map<Strategy.Name, Strategy> strategies) {
         this.corpus = corpus;
-        this.accounts = strategies.stream().map(Account::new).toList();
+        for (Map.Entry<Strategy.Name, Strategy> one : new TreeMap<>(strategies).entrySet()) {
+            accounts.add(new Account(one.getKey(), one.getValue()));
+        }
     }
 
     /** Searches until the budget is spent, no strategy has work, or the listener says so. Closes the engine. */
@@ -93,12 +98,12 @@ public final class Scheduler {
             Account account = oldest.account;
             corpus.add(result);
             account.strategy.learn(oldest.job, result);
-            long cost = result.statistics().get(Statistics.STEPS) + listener.take(account.strategy.name(), result);
+            long cost = result.statistics().get(Statistics.STEPS) + listener.take(account.name, result);
             if (!result.errors().isEmpty()) {
                 throw new GuestException(result.errors().get(0));
             }
             account.running--;
-            account.tests += result.statistics().get(account.strategy.name().unit() + "s");
+            account.tests += result.statistics().get(account.name.unit() + "s");
             account.spent += cost;
             spent += cost;
         }

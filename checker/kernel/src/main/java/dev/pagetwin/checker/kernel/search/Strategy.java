@@ -31,8 +31,6 @@ public interface Strategy {
         }
     }
 
-    Name name();
-
     /** Null if it has nothing to do until more is known. Earlier jobs may still be running. */
     @Nullable
     Job next();
@@ -41,7 +39,9 @@ public interface Strategy {
     default void learn(Job job, JobResult result) {}
 
     /** An estimate of the tests that it knows of, run or not; 0 if there is no bound. */
-    long possible();
+    default long possible() {
+        return 0;
+    }
 
     /** The work that it had planned when the budget ended: a count for each plural noun. */
     default Map<String, Long> leftOut() {

@@ -110,21 +110,20 @@ public final class Subject {
         return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, before), before);
     }
 
-    /** Makes a call alone after a path. Null unless it returns. */
-    public @Nullable Profile profile(Program path, Call call) {
+    /** Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash. */
+    public @Nullable Profile profile(Program path, Call call, Consumer<Outcome> judge) {
         Program program = path.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
         int index = program.calls().size();
         if (!profiles.containsKey(program) && enter(path).paused()) {
-            Trace trace = runner.vm().runTo(program, index, true);
-            instructions += Budget.REQUEST_INSTRUCTIONS + trace.instructionsSincePause();
+            Outcome outcome = counted(runner.profile(program));
+            Trace trace = outcome.trace();
+            judge.accept(outcome);
             Trace.Completion done = trace.completion(index);
             if (trace.end() == Trace.End.PAUSED && done != null) {
                 // An exit cannot report its own duration.
                 long length = call.type() == CallType.EXIT ? trace.instructionsSincePause() : done.end() - done.start();
-                profiles.put(
-                        program,
-                        new Profile(
-                                trace.points(index), (int) Math.min(length, Arg.DELAY.max()), trace.footprint(index)));
+                int reachable = (int) Math.min(length, Arg.DELAY.max());
+                profiles.put(program, new Profile(trace.points(index), reachable, trace.footprint(index)));
             }
         }
         return profiles.get(program);

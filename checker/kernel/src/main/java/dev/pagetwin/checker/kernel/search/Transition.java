@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.search;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.Costs;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Move;
@@ -45,37 +46,6 @@ public record Transition(
         FAILED,
         /** It may be a security bug, so no report may name the call. */
         FAILED_PRIVATELY
-    }
-
-    /** What a call costs. The last two are 1 if a page lacks what it has on the other kernel. */
-    public enum Metric {
-        INSTRUCTIONS("instruction"),
-        INVALIDATIONS("TLB invalidation"),
-        FAULTS("page fault"),
-        SWAP_IO("swap I/O"),
-        LOST_LARGE_FOLIOS("lost large folio"),
-        LOST_CONTPTE("lost contpte mapping");
-
-        private final String unit;
-
-        Metric(String unit) {
-            this.unit = unit;
-        }
-
-        public String unit() {
-            return unit;
-        }
-    }
-
-    /**
-     * The counts of a call by {@link Metric}, on the kernel under test and on its base.
-     *
-     * @param interrupted whether an interrupt hit it on one kernel and not on the other. Its handler is in the counts.
-     */
-    public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
-        public long difference(Metric metric) {
-            return now.get(metric.ordinal()) - was.get(metric.ordinal());
-        }
     }
 
     public Call call() {

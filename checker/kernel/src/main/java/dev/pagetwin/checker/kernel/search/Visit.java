@@ -2,6 +2,7 @@ package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
+import dev.pagetwin.checker.kernel.observe.Costs;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.oracle.Failure;
@@ -20,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -46,9 +46,8 @@ public final class Visit {
         @Override
         public void run(Worker worker) {
             // One stall costs many jobs, so a failure ends the tour once it is over its steps.
-            for (int i = 0;
-                    i < plans.size() && !worker.spent(worker.result().failures().isEmpty() ? Long.MAX_VALUE : steps);
-                    i++) {
+            List<JobResult.Failed> failures = worker.result().failures();
+            for (int i = 0; i < plans.size() && !worker.spent(failures.isEmpty() ? Long.MAX_VALUE : steps); i++) {
                 Plan plan = plans.get(i);
                 Visit visit = enter(worker, plan.state);
                 for (Move move : plan.moves) {
@@ -88,10 +87,8 @@ public final class Visit {
         Subject base = worker.base();
         Result result = visit.judge(ours, base == null ? null : base.enter(visit.path));
         Program program = space.program(List.of(Move.IDLE.call()));
-        visit.add(
-                new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of(), null),
-                Code.NONE,
-                "");
+        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of(), null);
+        visit.add(ended, Code.NONE, "");
         return null;
     }
 
@@ -143,26 +140,19 @@ public final class Visit {
                 Outcome theirs = base.run(path, observed);
                 Trace old = theirs.trace();
                 baseFails = theirs.failure() != null;
-                reach = onBase(
-                        reach,
-                        old,
-                        !now.differencesFrom(Behaviour.of(observed, old, index, Map.of()))
-                                .isEmpty());
+                Behaviour was = Behaviour.of(observed, old, index, Map.of());
+                reach = onBase(reach, old, !now.differencesFrom(was).isEmpty());
             }
         }
+        Code changed = worker.kernels().patch().changed();
         boolean doubted = Regression.possible(ours, idle ? 1 : index)
                 && worker.base() != null
-                && (!missed
-                        || !trace.code()
-                                .within(worker.kernels().patch().changed())
-                                .isEmpty());
+                && (!missed || !trace.code().within(changed).isEmpty());
         Subject asked = ours.failure() != null || baseFails || doubted ? worker.base() : null;
         Result result = judge(ours, asked == null ? null : asked.run(path, ours.program()));
         result = missed && result == Result.PASSED ? Result.MISSED_PATCH : result;
-        add(
-                new Transition(state, move, after.program(), reach, steps, result, pages, List.of(), null),
-                code,
-                comparing ? after.key(pages) : "");
+        String key = comparing ? after.key(pages) : "";
+        add(new Transition(state, move, after.program(), reach, steps, result, pages, List.of(), null), code, key);
         return ours;
     }
 
@@ -213,7 +203,7 @@ public final class Visit {
         return now.outcome();
     }
 
-    private Transition.@Nullable Costs costs(
+    private @Nullable Costs costs(
             Transition bare, Subject.Observed now, Subject.Observed was, List<Behaviour.Difference> differences) {
         Trace.Cost ours = now.outcome().trace().cost(path.calls().size() + 1);
         Trace.Cost theirs = was.outcome().trace().cost(path.calls().size() + 1);
@@ -224,37 +214,9 @@ public final class Visit {
                         .allMatch(one -> one.observable().category().compareTo(Observable.Category.DATA) > 0);
         return ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable
                 ? null
-                : new Transition.Costs(
-                        counts(ours, now, was), counts(theirs, was, now), ours.interrupts() != theirs.interrupts());
-    }
-
-    /** By {@link Transition.Metric}. */
-    private static List<Long> counts(Trace.Cost cost, Subject.Observed own, Subject.Observed other) {
-        return List.of(
-                cost.instructions(),
-                cost.invalidations(),
-                events("pgfault", own),
-                events("pswpin", own) + events("pswpout", own),
-                lost("thp", own.behaviour().pages(), other.behaviour().pages()),
-                lost("cont", own.behaviour().pages(), other.behaviour().pages()));
-    }
-
-    /** Both readings include the faults of the process that makes them, which need not be the same one. */
-    private static long events(String event, Subject.Observed call) {
-        String name = event + " in vmstat";
-        return Math.max(
-                0,
-                call.behaviour().counters().getOrDefault(name, 0L)
-                        - call.before().getOrDefault(name, 0L));
-    }
-
-    private static long lost(String flag, List<PageState> own, List<PageState> other) {
-        return IntStream.range(0, Math.min(own.size(), other.size()))
-                .filter(i -> own.get(i).has("valid")
-                        && !own.get(i).has(flag)
-                        && other.get(i).has(flag))
-                .limit(1)
-                .count();
+                : Costs.of(
+                        new Costs.Reading(ours, now.behaviour(), now.before()),
+                        new Costs.Reading(theirs, was.behaviour(), was.before()));
     }
 
     private void add(Transition transition, Code code, String key) {

@@ -87,6 +87,11 @@ public final class Worker implements Stop {
         return result;
     }
 
+    /** See {@link Subject#profile}; of the kernel under test. */
+    public @Nullable Profile profile(Program path, Call call) {
+        return tested.profile(path, call, outcome -> report(List.of(), outcome, null));
+    }
+
     /** See {@link Subject#latency}; of the kernel under test. */
     public int latency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
@@ -125,9 +130,8 @@ public final class Worker implements Stop {
         count(Statistics.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {
-            result.failures()
-                    .add(new JobResult.Failed(
-                            new Finding(Slice.through(ours.program(), regression.call()), regression)));
+            Finding finding = new Finding(Slice.through(ours.program(), regression.call()), regression);
+            result.failures().add(new JobResult.Failed(finding));
         }
     }
 }

@@ -30,7 +30,7 @@ public record StartState(List<Value> values) {
         return DEFAULT.with(valuesIn(text));
     }
 
-    StartState with(List<Value> others) {
+    public StartState with(List<Value> others) {
         List<Value> changed = new ArrayList<>(values);
         others.forEach(value -> changed.set(value.dimension(), value));
         return new StartState(changed);

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.kernel.search.Corpus.Distance;
 import dev.pagetwin.checker.kernel.search.Job;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Tally;
 import dev.pagetwin.checker.kernel.search.Transition;
@@ -71,28 +72,15 @@ public final class BreadthFirst implements Strategy {
         COMPARE,
         CHECK_LEAKS,
         /** Makes every call in the next state of a complete search. */
-        EXHAUST
+        EXHAUST;
+
+        /** The turns in the check of a patch or a kernel. */
+        public static final List<Mechanism> CHECK = List.of(
+                SEED, SEED, VARY, FOLLOW, WIDEN, COMPARE, PURSUE, SEED, VARY, PRECEDE, PURSUE, CHECK_LEAKS, WIDEN);
+
+        /** Those that build an index. It needs the code of each call, and no read-back. */
+        public static final List<Mechanism> INDEX = List.of(WIDEN, WIDEN, FOLLOW, WIDEN, WIDEN, VARY);
     }
-
-    /** The turns in the check of a patch or a kernel. */
-    public static final List<Mechanism> CHECK = List.of(
-            Mechanism.SEED,
-            Mechanism.SEED,
-            Mechanism.VARY,
-            Mechanism.FOLLOW,
-            Mechanism.WIDEN,
-            Mechanism.COMPARE,
-            Mechanism.PURSUE,
-            Mechanism.SEED,
-            Mechanism.VARY,
-            Mechanism.PRECEDE,
-            Mechanism.PURSUE,
-            Mechanism.CHECK_LEAKS,
-            Mechanism.WIDEN);
-
-    /** Those that build an index. It needs the code of each call, and no read-back. */
-    public static final List<Mechanism> INDEX = List.of(
-            Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.FOLLOW, Mechanism.WIDEN, Mechanism.WIDEN, Mechanism.VARY);
 
     private final Corpus corpus;
     private final Capabilities kernel;
@@ -110,6 +98,10 @@ public final class BreadthFirst implements Strategy {
     private final Map<Move, int[]> triedWithValue = new HashMap<>();
     private final Set<List<Object>> reached = new HashSet<>();
     private final Set<Integer> visited = new HashSet<>();
+
+    /** In steps. Leak checks get at most a sixth of the work: one of huge pages costs as much as many tours. */
+    private long leakCredit;
+
     private long possible;
     private int turn;
     private int widened;
@@ -147,17 +139,13 @@ public final class BreadthFirst implements Strategy {
     }
 
     @Override
-    public Name name() {
-        return Name.BREADTH_FIRST;
-    }
-
-    @Override
     public @Nullable Job next() {
         for (int i = 0; i < mechanisms.size(); i++) {
             Mechanism mechanism = mechanisms.get(turn++ % mechanisms.size());
             // The first use of each swap device looks like a leak, which takes further runs to refute.
             Job job = mechanism == Mechanism.CHECK_LEAKS
-                    ? LeakCheck.of(agenda(mechanism).nextAlike(2 * STATES, "swap"), kernel)
+                    ? LeakCheck.of(
+                            leakCredit < 0 ? List.of() : agenda(mechanism).nextAlike(2 * STATES, "swap"), kernel)
                     : tour(plans(mechanism));
             if (job != null) {
                 return job;
@@ -206,6 +194,9 @@ public final class BreadthFirst implements Strategy {
                         corpus,
                         Integer.MAX_VALUE,
                         one -> one.reach().differs() || !one.differences().isEmpty());
+            // A patch to an error path needs other states too.
+            case VARY, PRECEDE ->
+                new Agenda(corpus, Integer.MAX_VALUE, plain.or(one -> one.ranPatch() && !corpus.hit()));
             default -> new Agenda(corpus, Integer.MAX_VALUE, plain);
         });
     }
@@ -282,22 +273,17 @@ public final class BreadthFirst implements Strategy {
                 .filter(move -> one.idle()
                         ? types.remove(move.type())
                         : move.type() == one.move().type());
+        List<Move> builders = offered(alphabet(after).builders());
+        Object context = List.of(Mechanism.FOLLOW, one.reach().path());
         Stream<Move> next = Stream.of(
                         Stream.of(one.move()),
                         reaching(after, STATES),
-                        tried
-                                .least(
-                                        List.of(Mechanism.FOLLOW, one.reach().path()),
-                                        offered(alphabet(after).builders()),
-                                        STATES)
-                                .stream(),
+                        tried.least(context, builders, STATES).stream(),
                         offered(alphabet(after).all()).stream().limit(MANY_CALLS))
                 .flatMap(moves -> moves);
+        Stream<Move> instead = similar.limit(one.idle() ? MANY_CALLS : STATES);
         return List.of(
-                plan(
-                        one.from(),
-                        Stream.concat(similar.limit(one.idle() ? MANY_CALLS : STATES), reaching(one.from(), FEW_CALLS)),
-                        Checks.DIRECTED),
+                plan(one.from(), Stream.concat(instead, reaching(one.from(), FEW_CALLS)), Checks.DIRECTED),
                 plan(after, next, one.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED));
     }
 
@@ -315,17 +301,21 @@ public final class BreadthFirst implements Strategy {
 
     /** With the calls that reach the patch; often with all, as long as a part of it has not been reached. */
     private List<Plan> widen() {
-        if (dice.oneIn(
-                !corpus.kernels().directed() || corpus.entries().isEmpty()
-                        ? 1
-                        : corpus.horizon() == Distance.FAR ? 2 : 10)) {
+        boolean blind = !corpus.kernels().directed() || corpus.entries().isEmpty();
+        if (blind || dice.oneIn(corpus.horizon() == Distance.FAR ? 2 : 10)) {
             State state = new State(nextStart());
-            return List.of(plan(
-                    state,
-                    Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS)),
-                    Checks.DIRECTED));
+            Stream<Move> moves = Stream.concat(Stream.of(Move.IDLE), leastTried(state, any -> true, MANY_CALLS));
+            return List.of(plan(state, moves, Checks.DIRECTED));
         }
-        return around(Mechanism.WIDEN, STATES, one -> List.of(again(one, towards(one, nextStart()))));
+        return around(Mechanism.WIDEN, STATES, one -> List.of(again(one, towards(one, other(one)))));
+    }
+
+    /** In the covering states a value that few of them allow is rare, and many values at once can hide harm. */
+    private StartState other(Transition one) {
+        if (dice.oneIn(3)) {
+            return nextStart();
+        }
+        return one.from().start().with(tried.least(one.reach().path(), dice.shuffled(Dimension.VALUES), 2 * STATES));
     }
 
     private StartState nextStart() {
@@ -419,6 +409,7 @@ public final class BreadthFirst implements Strategy {
 
     @Override
     public void learn(Job job, JobResult result) {
+        leakCredit += result.statistics().get(Statistics.STEPS) * (depth == 0 && job instanceof LeakCheck ? -5 : 1);
         for (JobResult.Made made : depth == 0 ? List.<JobResult.Made>of() : result.transitions()) {
             Transition one = made.transition();
             boolean builds = !one.failed()

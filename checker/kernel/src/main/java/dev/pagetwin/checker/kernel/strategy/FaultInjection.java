@@ -76,11 +76,6 @@ public final class FaultInjection implements Strategy {
     }
 
     @Override
-    public Name name() {
-        return Name.FAULT_INJECTION;
-    }
-
-    @Override
     public @Nullable Job next() {
         Job job = turn++ % 3 == 0 ? null : leakCheck();
         job = job == null ? sweep() : job;
@@ -99,10 +94,9 @@ public final class FaultInjection implements Strategy {
         }
         State from = next.transition().from();
         Move move = next.transition().move();
-        StartState fallible = corpus.valid()
-                .vary(
-                        from.start(),
-                        List.of(Dimension.value("io=fallible"), from.start().get("folio")));
+        List<Dimension.Value> wanted =
+                List.of(Dimension.value("io=fallible"), from.start().get("folio"));
+        StartState fallible = corpus.valid().vary(from.start(), wanted);
         return switch (Fault.values()[next.earlier()]) {
             case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
             // Another process has to be left.
@@ -130,11 +124,8 @@ public final class FaultInjection implements Strategy {
         private void fail(Worker worker, Visit visit) {
             for (int nth = 1; nth <= MAX_FAILURES && !worker.spent(4 * Budget.JOB); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
-                if (outcome == null) {
-                    return;
-                }
-                worker.count(Statistics.INJECTED, 1);
-                if (outcome.crashed()) {
+                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
+                if (outcome == null || outcome.crashed()) {
                     return;
                 }
             }
@@ -143,12 +134,11 @@ public final class FaultInjection implements Strategy {
 
         private void kill(Worker worker, Visit visit) {
             AddressSpace space = visit.space();
-            Profile profile = worker.tested().profile(space.program(), space.place(move.with(Arg.KILL, 0)));
+            Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
             Dice dice = new Dice(seed);
             for (int i = 0; profile != null && i < KILLS && !worker.spent(Budget.JOB); i++) {
-                worker.count(
-                        Statistics.INJECTED,
-                        visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks) == null ? 0 : 1);
+                Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
+                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
             }
         }
     }

@@ -17,15 +17,16 @@ import dev.pagetwin.checker.kernel.search.Profile;
 import dev.pagetwin.checker.kernel.search.Reach;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.search.Tally;
 import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Alphabet;
 import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.Race;
+import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -49,7 +50,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Lets the calls that reach the patch race with others, in both roles: with one preemption, with two, and on two CPUs.
  * No racing call and no moment is ruled out. Code that only a race reaches retries or backs out, which is where
- * references get lost. So a new path gets a leak check, a comparison with the base, and more schedules.
+ * references get lost. So a new path gets a leak check, a comparison with the base, and more schedules, also in
+ * other states.
  */
 public final class Races implements Strategy {
     private static final int RACING_CALLS = 4, SCHEDULES = 4;
@@ -65,6 +67,10 @@ public final class Races implements Strategy {
     private final Deque<Job> leakChecks = new ArrayDeque<>();
     private final Deque<Job> comparisons = new ArrayDeque<>();
     private final Deque<Job> rewards = new ArrayDeque<>();
+    private final Set<Integer> sites = new HashSet<>();
+
+    /** The pairs of calls that were the first to reach a site of the patch, or reach it only together. */
+    private final List<Sample> reaching = new ArrayList<>();
     /** For each path with new code. A leak shows only if its schedule hits the window each time that it is repeated. */
     private final Map<Integer, Integer> checksDue = new HashMap<>();
 
@@ -86,15 +92,10 @@ public final class Races implements Strategy {
     }
 
     @Override
-    public Name name() {
-        return Name.RACES;
-    }
-
-    @Override
     public @Nullable Job next() {
         Job job = switch (turn++ % 7) {
             case 1, 4 -> leakChecks.poll();
-            case 2 -> comparisons.poll();
+            case 2, 3, 6 -> comparisons.poll();
             case 5 -> rewards.poll();
             default -> null;
         };
@@ -103,36 +104,43 @@ public final class Races implements Strategy {
             return job;
         }
         Transition one = next.transition();
+        if (!reaching.isEmpty() && dice.oneIn(3)) {
+            return dice.of(reaching).in(one.from(), 1, dice);
+        }
         int cpus = Budget.cpus(++samples, corpus.kernels().features());
-        return new Sample(one.from(), one.move(), racing(one), SCHEDULES, cpus, dice.seed());
+        // Changed code that has not run may be for a race in a call that does not get there alone.
+        Move whole = new Move(
+                one.move().call().with(Arg.GRANULE, 0), Part.WHOLE, one.move().to());
+        Move move = corpus.horizon() != Corpus.Distance.HIT && dice.oneIn(3) ? whole : one.move();
+        return new Sample(one.from(), move, racing(one, move), SCHEDULES, cpus, dice.seed());
     }
 
-    /** The call itself, often its predecessor, one that contends for pages, one that runs the patch too, one that changes pages, and any. */
-    private List<Move> racing(Transition one) {
+    /**
+     * The call itself, often its predecessor, one that contends for pages, one that isolates and locks them, one that runs
+     * the patch too, one that changes pages, and any.
+     */
+    private List<Move> racing(Transition one, Move own) {
         List<Move> moves = dice.shuffled(
                 Alphabet.of(corpus.kernels().features(), one.from()).all());
-        Part same = one.move().part() == Part.WHOLE || one.move().part() == Part.GIVEN
-                ? Part.HEAD
-                : one.move().part();
+        Part same = own.part() == Part.WHOLE || own.part() == Part.GIVEN ? Part.HEAD : own.part();
         moves.removeIf(move -> !mayRace(move)
                 || move.has(CallRow.Flag.SLOW) && !dice.oneIn(RACING_CALLS)
                 || move.part() != same
                         && (move.part() != Part.WHOLE || move.type().access()));
         List<Predicate<Move>> classes = List.of(
                 move -> move.has(CallRow.Flag.CONTENDS),
+                move -> (move.type() == CallType.MIGRATE || move.type() == CallType.PAGEOUT)
+                        && move.call().mm() == own.call().mm(),
                 move -> corpus.distance(move) == Corpus.Distance.HIT,
                 move -> move.has(CallRow.Flag.DESTRUCTIVE)
                         || !CallTable.row(move.type()).family().isEmpty(),
                 move -> true);
-        List<Move> chosen = new ArrayList<>(List.of(one.move(), dice.oneIn(2) ? Move.IDLE : one.move()));
+        List<Move> chosen = new ArrayList<>(List.of(own, dice.oneIn(3) ? own : Move.IDLE));
         for (Predicate<Move> wanted : classes) {
             List<Move> some = moves.stream().filter(wanted).toList();
             List<CallType> types = some.stream().map(Move::type).distinct().toList();
-            tried.least(List.of(one.reach().path(), classes.indexOf(wanted)), types, 1)
-                    .forEach(type -> some.stream()
-                            .filter(move -> move.type() == type)
-                            .limit(1)
-                            .forEach(chosen::add));
+            List<CallType> due = tried.least(List.of(one.reach().path(), classes.indexOf(wanted)), types, 1);
+            some.stream().filter(move -> due.contains(move.type())).limit(1).forEach(chosen::add);
         }
         // A job in a costly state ends before the last.
         return dice.shuffled(chosen);
@@ -172,6 +180,10 @@ public final class Races implements Strategy {
             }
         }
 
+        Sample in(State state, int onCpus, Dice dice) {
+            return new Sample(state, move, racing, schedules, onCpus, dice.seed());
+        }
+
         /** The specification orders only accesses of one instruction. Each thread writes a granule of its own. */
         private static Call single(Call call, int thread) {
             return !call.type().access()
@@ -184,16 +196,15 @@ public final class Races implements Strategy {
 
         /** Returns whether it has passed. A bug of the base would fail at many points. */
         private boolean attempt(Worker worker, Race untimed, Move other, Dice dice, int latency) {
-            Subject tested = worker.tested();
-            Profile first = tested.profile(untimed.path(), untimed.calls().get(0));
+            Profile first = worker.profile(untimed.path(), untimed.calls().get(0));
             Profile second = cpus == 1 && dice.oneIn(3)
-                    ? tested.profile(untimed.path(), untimed.calls().get(1))
+                    ? worker.profile(untimed.path(), untimed.calls().get(1))
                     : null;
             boolean twice = second != null && (second.runsPatch() || dice.oneIn(4));
             Race race = untimed.at(
                     first == null ? 0 : first.draw(dice) - latency,
                     twice && second != null ? Math.max(1, second.draw(dice) - latency) : 0);
-            Outcome outcome = tested.run(race.path(), race.program());
+            Outcome outcome = worker.tested().run(race.path(), race.program());
             worker.report(List.of(), outcome, null);
             worker.count(Statistics.SCHEDULES, 1);
             worker.count(Statistics.ON_TWO_CPUS, cpus - 1);
@@ -208,17 +219,16 @@ public final class Races implements Strategy {
                 int end = race.first() + race.calls().size() - 1;
                 Patch patch = worker.kernels().patch();
                 Code code = trace.code(race.first(), end);
-                worker.result()
-                        .schedules()
-                        .add(new Schedule(
-                                race,
-                                other,
-                                Reach.of(patch, code, trace.branches(race.first(), end)),
-                                worker.kernels().directed() ? code.within(patch.functions()) : code,
-                                List.copyOf(RaceComparison.outcome(race, outcome)
-                                                .values())
-                                        .hashCode(),
-                                first.length()));
+                Reach reach = Reach.of(patch, code, trace.branches(race.first(), end));
+                boolean needsBoth = reach.path() != 0
+                        && untimed.calls().stream()
+                                .limit(2)
+                                .map(call -> worker.profile(race.path(), call))
+                                .allMatch(alone -> alone != null && !alone.runsPatch());
+                Code ran = worker.kernels().directed() ? code.within(patch.functions()) : code;
+                int left = List.copyOf(RaceComparison.outcome(race, outcome).values())
+                        .hashCode();
+                worker.result().schedules().add(new Schedule(race, other, reach, needsBoth, ran, left, first.length()));
             }
             return outcome.failure() == null;
         }
@@ -227,9 +237,11 @@ public final class Races implements Strategy {
     @Override
     public void learn(Job job, JobResult result) {
         for (; read < corpus.entries().size(); read++) {
-            Reach reach = corpus.entries().get(read).transition().reach();
-            seen.add(List.of(reach.context(), 1));
-            reach.sites().forEach(site -> seen.add(List.of(site)));
+            Transition one = corpus.entries().get(read).transition();
+            if (!one.move().injected()) {
+                seen.add(List.of(one.reach().context(), 1));
+                sites.addAll(one.reach().sites());
+            }
         }
         if (job instanceof Sample sample) {
             ran.or(corpus.ranByCalls());
@@ -242,17 +254,15 @@ public final class Races implements Strategy {
             for (List<Schedule> alike : byCalls.values()) {
                 possible += alike.get(0).points();
                 boolean timed = alike.stream().map(Schedule::outcome).distinct().count() > 1;
-                alike.forEach(schedule -> learn(sample, schedule, timed));
+                alike.forEach(schedule -> learn(sample, schedule, timed || schedule.needsBoth()));
             }
         }
     }
 
-    /** {@code timed} says that the same calls had another outcome at another moment. */
+    /** {@code timed} says that what the calls do depends on the moment of the preemption. */
     private void learn(Sample sample, Schedule schedule, boolean timed) {
-        boolean newCode = schedule.code().addTo(ran);
-        for (int site : schedule.reach().sites()) {
-            newCode |= seen.add(List.of(site));
-        }
+        boolean newSite = sites.addAll(schedule.reach().sites());
+        boolean newCode = schedule.code().addTo(ran) || newSite;
         // The guest with two CPUs counts no kmalloc objects.
         boolean newPath = seen.add(List.of(schedule.reach().context(), sample.cpus));
         int context = schedule.reach().context();
@@ -261,23 +271,25 @@ public final class Races implements Strategy {
         if (due > 0 || newPath) {
             enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0);
         }
+        Move racing = schedule.racing();
+        Sample more = new Sample(sample.from, sample.move, List.of(racing), RACING_CALLS * SCHEDULES, sample.cpus, 0);
         if (newCode) {
-            rewards.add(new Sample(
-                    sample.from,
-                    sample.move,
-                    List.of(schedule.racing()),
-                    RACING_CALLS * SCHEDULES,
-                    sample.cpus,
-                    dice.seed()));
+            rewards.add(more.in(sample.from, sample.cpus, dice));
+        }
+        StartState untagged = corpus.valid().vary(sample.from.start(), List.of(Dimension.value("tags=none")));
+        if (newSite && untagged != null) {
+            // Most states have tags, and most memory has none.
+            rewards.add(more.in(new State(untagged, sample.from.moves()), 1, dice));
+        }
+        if (newSite || schedule.needsBoth() && seen.add(List.of(sample.move.type(), racing.type()))) {
+            reaching.add(more);
         }
         if (schedule.reach().path() != 0
                 && corpus.kernels().compared()
                 && RaceComparison.applies(sample.from, schedule.race())
                 && (newCode || timed && seen.add(List.of("outcome", schedule.outcome())))) {
-            enqueue(
-                    comparisons,
-                    new RaceComparison(sample.from, schedule.race()),
-                    newCode || sample.schedules > SCHEDULES);
+            Job comparison = new RaceComparison(sample.from, schedule.race());
+            enqueue(comparisons, comparison, newCode || sample.schedules > SCHEDULES);
         }
     }
 

@@ -67,11 +67,6 @@ public final class RandomPrograms implements Strategy {
     }
 
     @Override
-    public Name name() {
-        return Name.RANDOM;
-    }
-
-    @Override
     public @Nullable Job next() {
         if (!leads.isEmpty()) {
             return join(leads.remove());
@@ -165,11 +160,11 @@ public final class RandomPrograms implements Strategy {
             if (base != null && Regression.possible(outcome, 1)) {
                 Outcome theirs = base.runner().run(program);
                 // Ours has run after other programs.
-                worker.compare(
-                        Regression.between(theirs, outcome) == null
-                                ? outcome
-                                : worker.tested().runner().run(program),
-                        theirs);
+                Outcome ours = Regression.between(theirs, outcome) == null
+                        ? outcome
+                        : worker.tested().runner().run(program);
+                worker.report(List.of(), ours, null);
+                worker.compare(ours, theirs);
             }
         }
     }
@@ -189,10 +184,5 @@ public final class RandomPrograms implements Strategy {
                 leads.add(lead.after());
             }
         }
-    }
-
-    @Override
-    public long possible() {
-        return 0;
     }
 }

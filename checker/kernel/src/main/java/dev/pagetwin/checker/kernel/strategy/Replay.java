@@ -36,11 +36,6 @@ public final class Replay implements Strategy {
     }
 
     @Override
-    public Name name() {
-        return Name.REPLAY;
-    }
-
-    @Override
     public @Nullable Job next() {
         List<KernelInput> some = inputs.subList(sent, Math.min(inputs.size(), sent + FILES_PER_JOB));
         sent += some.size();
@@ -63,13 +58,9 @@ public final class Replay implements Strategy {
                 ran.clear();
                 Replayer.Result result =
                         replayer.replay(inputs.get(i), worker.kernels().patch().functions());
-                worker.result()
-                        .replayed()
-                        .add(new JobResult.Replayed(
-                                inputs.get(i).name(),
-                                result.verdict(),
-                                result.message(),
-                                worker.kernels().directed() ? Code.NONE : Code.of(ran)));
+                Code code = worker.kernels().directed() ? Code.NONE : Code.of(ran);
+                String name = inputs.get(i).name();
+                worker.result().replayed().add(new JobResult.Replayed(name, result.verdict(), result.message(), code));
                 result.failures().forEach(finding -> worker.result().failures().add(new JobResult.Failed(finding)));
                 worker.count(Statistics.REPLAYED, result.verdict() == Verdict.SKIP ? 0 : 1);
             }

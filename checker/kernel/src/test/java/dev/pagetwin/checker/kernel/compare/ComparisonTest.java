@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.pagetwin.checker.kernel.observe.Behaviour.Difference;
+import dev.pagetwin.checker.kernel.observe.Costs.Metric;
 import dev.pagetwin.checker.kernel.observe.Observable;
 import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.search.LeakCheck;
 import dev.pagetwin.checker.kernel.search.Transition;
-import dev.pagetwin.checker.kernel.search.Transition.Metric;
 import dev.pagetwin.checker.kernel.search.Transition.Result;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
 import dev.pagetwin.checker.kernel.state.State;
@@ -162,6 +162,32 @@ class ComparisonTest {
         assertThat(search.corpus.transitions())
                 .extracting(Transition::result)
                 .containsExactly(Result.FAILED_PRIVATELY, Result.COMPARED, Result.FAILED_PRIVATELY);
+        assertThat(search.corpus.privateDifferences()).isOne();
         assertThat(search.comparison().changes()).isEmpty();
+    }
+
+    @Test
+    void aDifferenceThatTheSearchHadNoTimeToCompareIsComparedAtItsEnd() {
+        FakeSearch search = FakeSearch.of("small-folios on fork", "large-folios on fork", CallType.FORK)
+                .make(Checks.DIRECTED, "folio=contpte; fork");
+        assertThat(search.corpus.changesBehaviour()).isFalse();
+        assertThat(search.comparison().changes()).hasSize(1);
+    }
+
+    @Test
+    void aCrashOfTheBaseIsPrivateAlsoIfOnlyItsPathWasWanted() {
+        FakeSearch search =
+                FakeSearch.of("", "warning made_up on mlock", CallType.MLOCK).make(Checks.DIRECTED, "default; mlock");
+        assertThat(search.corpus.transitions()).extracting(Transition::result).containsExactly(Result.FAILED_PRIVATELY);
+    }
+
+    @Test
+    void aCounterThatDiffersEverywhereDoesNotHideAChangeOfPages() {
+        FakeSearch search = FakeSearch.of(
+                        "count made_up on mmap; small-folios on fork", "large-folios on fork", CallType.FORK)
+                .make(Checks.COMPARE, "default; mmap", "folio=contpte; fork; mmap");
+        assertThat(search.comparison().changes())
+                .extracting(one -> one.difference().observable().category())
+                .containsExactly(Observable.Category.COUNTER, Observable.Category.PAGE_STATE);
     }
 }

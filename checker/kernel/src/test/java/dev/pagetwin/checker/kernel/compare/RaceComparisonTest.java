@@ -66,4 +66,13 @@ public class RaceComparisonTest {
         assertThat(RaceComparison.applies(State.parse("default; kswapd"), job.race()))
                 .isFalse();
     }
+
+    @Test
+    void aFailureDuringTheComparisonIsReported() {
+        assertThat(compare("warning made_up on mlock race=1, madvise.cold", CONFLICTS)
+                        .blamed()
+                        .failure()
+                        .title())
+                .isEqualTo("WARNING in made_up");
+    }
 }

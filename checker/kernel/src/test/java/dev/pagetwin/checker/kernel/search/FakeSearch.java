@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One search of fake kernels, with the real strategies, scheduler and judge. It ends at the first new bug. */
@@ -131,15 +132,17 @@ public final class FakeSearch implements Scheduler.Listener {
     }
 
     public FakeSearch check(long steps, Name... strategies) {
-        return run(Budget.of(steps), Stream.of(strategies).map(this::strategy).toList());
+        return run(Budget.of(steps), Stream.of(strategies).collect(Collectors.toMap(name -> name, this::strategy)));
     }
 
     /** A complete search from the first start state. */
     public FakeSearch explore(int depth) {
-        return run(Budget.UNLIMITED, List.of(BreadthFirst.complete(corpus, starts.subList(0, 1), depth)));
+        return run(
+                Budget.UNLIMITED,
+                Map.of(Name.BREADTH_FIRST, BreadthFirst.complete(corpus, starts.subList(0, 1), depth)));
     }
 
-    public FakeSearch run(Budget budget, List<Strategy> strategies) {
+    public FakeSearch run(Budget budget, Map<Name, Strategy> strategies) {
         Scheduler scheduler = new Scheduler(corpus, strategies);
         scheduler.run(engine, budget, this);
         rows = scheduler.rows();
@@ -148,7 +151,8 @@ public final class FakeSearch implements Scheduler.Listener {
 
     private Strategy strategy(Name name) {
         return switch (name) {
-            case BREADTH_FIRST -> BreadthFirst.sampling(corpus, starts, List.of(), dice.split(), BreadthFirst.CHECK);
+            case BREADTH_FIRST ->
+                BreadthFirst.sampling(corpus, starts, List.of(), dice.split(), BreadthFirst.Mechanism.CHECK);
             case REPLAY -> new Replay(inputs, Set.of(), dice.split());
             case FAULT_INJECTION -> new FaultInjection(corpus, List.of(), dice.split());
             case RACES -> new Races(corpus, dice.split());

@@ -14,6 +14,7 @@ import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +27,7 @@ public class IndexTest {
                 .until(any -> false)
                 .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
                 .make(Checks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
+                .make(Checks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
                 .make(Checks.DIRECTED, "default; mlock", "tags=none; mlock")
                 .replaying(
                         FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
@@ -43,7 +45,9 @@ public class IndexTest {
 
     @Test
     void aPathHasItsCheapestProgramAndAnInjectedFailureOnlyIfItNeedsOne() {
-        assertThat(INDEX.entering(named("madvise.cold"))).containsExactly(State.parse("default; fork; madvise.cold"));
+        assertThat(INDEX.entering(named("madvise.cold")))
+                .startsWith(State.parse("default; fork; madvise.cold"))
+                .noneMatch(state -> state.last().injected());
         assertThat(INDEX.entering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
     }
 
@@ -65,6 +69,19 @@ public class IndexTest {
         List<State> seeds = INDEX.entering(named("madvise.cold"));
         Strategy strategy = BreadthFirst.sampling(
                 search.corpus, FakeSearch.STARTS, seeds, new Dice(1), List.of(BreadthFirst.Mechanism.SEED));
-        assertThat(search.run(Budget.of(Budget.JOB), List.of(strategy)).bugs()).anyMatch(Bug::isNew);
+        assertThat(search.run(Budget.of(Budget.JOB), Map.of(Name.BREADTH_FIRST, strategy))
+                        .bugs())
+                .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aCostlierProgramIsKeptOnlyForANewValue() {
+        assertThat(INDEX.entering(named("munlock")))
+                .containsExactly(State.parse("default; munlock"), State.parse("backing=shared; fork; munlock"));
+    }
+
+    @Test
+    void noCounterexampleIsRedundantForAFunctionThatNothingEnters() {
+        assertThat(INDEX.redundant(named("collapse"))).isEmpty();
     }
 }

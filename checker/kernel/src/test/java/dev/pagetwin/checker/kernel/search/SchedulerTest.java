@@ -10,6 +10,8 @@ import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,17 +21,8 @@ class SchedulerTest {
     private static final long STEPS = 100 * Budget.JOB;
 
     /** Never runs out of jobs. */
-    private record Endless(Name name) implements Strategy {
-        @Override
-        public Job next() {
-            return worker -> worker.count(Statistics.STEPS, Budget.JOB - Budget.JOB_OVERHEAD);
-        }
-
-        @Override
-        public long possible() {
-            return 0;
-        }
-    }
+    private static final Strategy ENDLESS =
+            () -> worker -> worker.count(Statistics.STEPS, Budget.JOB - Budget.JOB_OVERHEAD);
 
     private record Surroundings(long triage, boolean more, boolean requested) implements Scheduler.Listener {
         @Override
@@ -50,7 +43,7 @@ class SchedulerTest {
     @CsvSource({"0, false, false, 100", "0, true, false, 200", "1, false, false, 50", "0, true, true, 0"})
     void theBudgetCountsTriageAndIsExtendedOnlyOnRequest(long triage, boolean more, boolean stop, long jobs) {
         FakeSearch search = FakeSearch.of("", null);
-        new Scheduler(search.corpus, List.of(new Endless(Name.RANDOM)))
+        new Scheduler(search.corpus, Map.of(Name.RANDOM, ENDLESS))
                 .run(
                         new Engine.Threads(search.corpus.kernels(), 1, Stop.NEVER),
                         new Budget(STEPS, 2 * STEPS),
@@ -60,8 +53,7 @@ class SchedulerTest {
 
     @Test
     void eachStrategyGetsItsShare() {
-        List<Strategy> all =
-                Stream.of(Name.values()).<Strategy>map(Endless::new).toList();
+        Map<Name, Strategy> all = Stream.of(Name.values()).collect(Collectors.toMap(name -> name, any -> ENDLESS));
         assertThat(FakeSearch.of("", null).run(Budget.of(STEPS), all).rows())
                 .allMatch(row -> Math.abs(100 * row.cost() / STEPS - Budget.share(row.strategy())) <= 2);
     }
@@ -95,6 +87,9 @@ class SchedulerTest {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         search.make(Checks.DIRECTED, "default; mlock");
         assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.FAR);
+        // If an error path were enough, the strategies that start from plain calls would have none.
+        search.make(Checks.DIRECTED, "default; madvise.cold fail-nth=1");
+        assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.NEAR);
         search.make(Checks.DIRECTED, "default; madvise.cold");
         assertThat(search.corpus.horizon()).isEqualTo(Corpus.Distance.HIT);
     }

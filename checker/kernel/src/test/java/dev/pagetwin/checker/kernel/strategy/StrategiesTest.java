@@ -3,17 +3,21 @@ package dev.pagetwin.checker.kernel.strategy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.compare.Change;
+import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,5 +155,36 @@ class StrategiesTest {
 
     private static String path(Class<?> type) {
         return type.getName().replace('.', '/');
+    }
+
+    @Test
+    void aCrashOfACallThatIsOnlyTimedIsReported() {
+        FakeSearch search = search("warning made_up on mlock")
+                .run(worker -> worker.profile(Program.parse("setup; mmap"), Call.of(CallType.MLOCK)));
+        assertThat(search.blamed().failure().title()).isEqualTo("WARNING in made_up");
+    }
+
+    @Test
+    void replaySaysWhatItHasLeftOut() {
+        List<KernelInput> inputs = Stream.of("one", "two", "three")
+                .map(name -> FakeSearch.input(name, "setup; mmap; read"))
+                .toList();
+        assertThat(new Replay(inputs, Set.of("two"), new Dice(1)).leftOut().values())
+                .containsExactly(2L, 1L);
+    }
+
+    @Test
+    void thePagesBesideTheRangeOfACallAreReadBack() {
+        assertThat(search("lost-data on madvise.cold, read va=12")
+                        .make(Checks.DIRECTED, "folio=contpte; madvise.cold inner")
+                        .bugs())
+                .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aFileIsReadBackAfterItsLastMappingHasGone() {
+        FakeSearch search = search("warning made_up on munmap, mmap, read, madvise.pageout, read");
+        assertThat(search.make(Checks.READ_BACK, "backing=shared; munmap").bugs())
+                .anyMatch(Bug::isNew);
     }
 }

@@ -30,10 +30,11 @@ import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -111,23 +112,35 @@ final class KernelSearch {
         List<State> seeds = index == null ? List.of() : index.entering(changed);
         Set<Name> chosen = target.search().strategies();
 
-        List<BreadthFirst.Mechanism> mechanisms =
-                chosen.contains(Name.BREADTH_FIRST) ? BreadthFirst.CHECK : List.of(BreadthFirst.Mechanism.SEED);
-        List<Strategy> strategies = new ArrayList<>(List.of(
+        List<BreadthFirst.Mechanism> mechanisms = chosen.contains(Name.BREADTH_FIRST)
+                ? BreadthFirst.Mechanism.CHECK
+                : List.of(BreadthFirst.Mechanism.SEED);
+        Map<Name, Strategy> strategies = new EnumMap<>(Map.of(
+                Name.BREADTH_FIRST,
                 BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms),
+                Name.REPLAY,
                 new Replay(
                         inputs,
                         index == null || !chosen.contains(Name.BREADTH_FIRST) ? Set.of() : index.redundant(changed),
                         dice.split()),
+                Name.FAULT_INJECTION,
                 new FaultInjection(corpus, seeds, dice.split()),
+                Name.RACES,
                 new Races(corpus, dice.split()),
+                Name.RANDOM,
                 new RandomPrograms(corpus, starts, dice.split())));
         // Races and injected failures need calls that are known to reach the patch.
         boolean needsCalls = chosen.contains(Name.RACES) || chosen.contains(Name.FAULT_INJECTION);
-        strategies.removeIf(one -> !chosen.contains(one.name()) && !(needsCalls && one.name() == Name.BREADTH_FIRST));
+        strategies.keySet().removeIf(name -> !chosen.contains(name) && !(needsCalls && name == Name.BREADTH_FIRST));
         Stream.of(Name.values())
                 .filter(name -> !chosen.contains(name))
-                .forEach(name -> run.summary().line(Topic.SKIPPED, name + ", because of --strategy"));
+                .forEach(name -> run.summary()
+                        .line(
+                                Topic.SKIPPED,
+                                name + ", because of --strategy"
+                                        + (strategies.containsKey(name)
+                                                ? "; it only finds calls for the others"
+                                                : "")));
         if (chosen.size() < Name.values().length) {
             run.summary().caveat("only some strategies ran");
         }
@@ -140,15 +153,16 @@ final class KernelSearch {
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
     void explore(ExploreRequest request, SearchReport.Policy policy) {
         List<StartState> starts = request.starts(corpus.valid(), new Dice(seed));
-        List<Strategy> strategies = new ArrayList<>(List.of(BreadthFirst.complete(corpus, starts, request.depth())));
+        Map<Name, Strategy> strategies =
+                new EnumMap<>(Map.of(Name.BREADTH_FIRST, BreadthFirst.complete(corpus, starts, request.depth())));
         if (corpus.kernels().directed()) {
-            strategies.add(new FaultInjection(corpus, List.of(), new Dice(seed)));
+            strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, List.of(), new Dice(seed)));
         }
         search(strategies, Budget.UNLIMITED, new Triage(run, true, ran -> false), starts, request.depth(), policy);
     }
 
     private void search(
-            List<Strategy> strategies,
+            Map<Name, Strategy> strategies,
             Budget budget,
             Triage triage,
             List<StartState> starts,
@@ -172,7 +186,7 @@ final class KernelSearch {
                             Topic.RESUMED,
                             Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
         }
-        run.runner().coverage().or(corpus.coverage());
+        run.runner().coverage().or(corpus.total().coverage());
         corpus.entries().stream()
                 .filter(entry -> entry.transition().ranPatch() && entry.rank() <= 2)
                 .forEach(entry -> run.sample(entry.transition().program()));
@@ -211,10 +225,15 @@ final class KernelSearch {
             OverallProgress.stage(context, 0.7);
             new Scheduler(
                             all,
-                            List.of(
-                                    BreadthFirst.sampling(all, starts, List.of(), dice.split(), BreadthFirst.INDEX),
+                            Map.of(
+                                    Name.BREADTH_FIRST,
+                                    BreadthFirst.sampling(
+                                            all, starts, List.of(), dice.split(), BreadthFirst.Mechanism.INDEX),
+                                    Name.REPLAY,
                                     new Replay(inputs, Set.of(), dice.split()),
+                                    Name.FAULT_INJECTION,
                                     new FaultInjection(all, List.of(), dice.split()),
+                                    Name.RANDOM,
                                     new RandomPrograms(all, starts, dice.split())))
                     .run(target.search().engine(ofBase, all.kernels(), context), tree.index, builder);
             index = builder.build(starts);

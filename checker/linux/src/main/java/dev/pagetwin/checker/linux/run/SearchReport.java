@@ -93,6 +93,10 @@ record SearchReport(
                     addChanges(found.changes(), run, policy, count(transitions, Result.COMPARED) > 0));
             json.add("costChanges", Json.array(found.costs(), SearchReport::json));
             describeCosts(summary, found.costs());
+            leftOut(
+                    summary,
+                    transitions.stream().filter(Comparison::isDue).count(),
+                    "transitions with a difference that was not confirmed");
             leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
         }
         if (triage.allKnown() && found != null) {
@@ -130,7 +134,9 @@ record SearchReport(
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
             // A complete search has made all calls that the executor can.
-            long possible = depth > 0 && comparison != null ? row.run() : row.possible();
+            long possible = depth > 0 && comparison != null && row.strategy() == Strategy.Name.BREADTH_FIRST
+                    ? row.run()
+                    : row.possible();
             summary.line(
                     Topic.TESTED,
                     format.formatted(
@@ -170,7 +176,7 @@ record SearchReport(
                     Topic.TESTED,
                     Phrases.count(hits.size(), "transition") + " ran the patch, on "
                             + Phrases.count(paths(hits.stream()), "path") + "; "
-                            + number(count(transitions, Result.COMPARED)) + " compared in full");
+                            + number(count(hits, Result.COMPARED)) + " compared in full");
             leftOut(
                     summary,
                     paths(hits.stream()) - paths(hits.stream().filter(one -> one.result() == Result.COMPARED)),
@@ -219,8 +225,8 @@ record SearchReport(
             StartState start = one.from().start();
             start.values().forEach(unused::remove);
             if (one.after().depth() == 0 && !one.pages().isEmpty()) {
-                claimed.addAll(start.values());
-                confirmed.addAll(start.confirmedBy(one.pages()));
+                start.values().stream().filter(start::tests).forEach(claimed::add);
+                start.confirmedBy(one.pages()).stream().filter(start::tests).forEach(confirmed::add);
             }
         }
         claimed.removeAll(confirmed);
@@ -256,6 +262,7 @@ record SearchReport(
         leftOut(summary, counts.get(Statistics.RACES_UNDECIDED), Statistics.RACES_UNDECIDED);
         if (depth == 0
                 && comparison != null
+                && rows.stream().anyMatch(row -> row.strategy() == Strategy.Name.RACES)
                 && counts.get(Statistics.ON_TWO_CPUS) == 0
                 && corpus.kernels().features().has(Feature.TWO_CPUS)) {
             summary.line(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");

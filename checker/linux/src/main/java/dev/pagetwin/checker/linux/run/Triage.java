@@ -65,7 +65,8 @@ final class Triage implements Scheduler.Listener {
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
             Stream.ofNullable(comparison).forEach(found -> judge(Strategy.Name.BREADTH_FIRST, found.failures()));
             whole = true;
-            return comparison;
+            // An interrupt leaves differences unconfirmed, which must not read as none.
+            return context.stop().requested() ? null : comparison;
         } finally {
             bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
             files.end(whole).forEach(run.summary()::unshrunk);
@@ -143,7 +144,7 @@ final class Triage implements Scheduler.Listener {
 
     @Override
     public boolean wantsMore(Corpus corpus) {
-        BitSet ran = (BitSet) corpus.coverage().clone();
+        BitSet ran = (BitSet) corpus.total().coverage().clone();
         ran.or(run.runner().coverage());
         boolean more = !failed && (corpus.changesBehaviour() || incomplete.test(ran));
         if (more) {
