@@ -35,6 +35,9 @@ final class Guest implements AutoCloseable {
     /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
     private static final Duration SILENCE = Duration.ofMinutes(5);
 
+    /** A boot gets the instructions of several stalls, and a spinlock is slow to emulate. */
+    private static final Duration BOOT_SILENCE = SILENCE.multipliedBy(6);
+
     private static final int MAX_MESSAGE = 1 << 24;
     private static final int KILLED_BY_SIGNAL = 128;
     private static final Protocol.Message[] MESSAGES = Protocol.Message.values();
@@ -128,7 +131,8 @@ final class Guest implements AutoCloseable {
     Trace exchange(byte[] request, Trace trace) {
         send(request);
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        answered.completeOnTimeout(false, SILENCE.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
+        Duration limit = trace == boot ? BOOT_SILENCE : SILENCE;
+        answered.completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
             if (!inTime) {
                 sandbox.kill(qemu);
             }
@@ -136,7 +140,7 @@ final class Guest implements AutoCloseable {
         try {
             receive(trace);
         } catch (IOException e) {
-            throw ended(answered);
+            throw ended(answered, limit);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
@@ -174,12 +178,12 @@ final class Guest implements AutoCloseable {
         return Protocol.buffer(bytes);
     }
 
-    private GuestException ended(CompletableFuture<Boolean> answered) {
+    private GuestException ended(CompletableFuture<Boolean> answered, Duration limit) {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
         close();
         if (!answered.getNow(true)) {
-            return new GuestException("QEMU did not answer for " + SILENCE.toMinutes() + " minutes");
+            return new GuestException("QEMU did not answer for " + limit.toMinutes() + " minutes");
         }
         String how = code > KILLED_BY_SIGNAL
                 ? "was killed by " + Signals.name(code - KILLED_BY_SIGNAL)
