@@ -51,7 +51,9 @@ public final class Compatibility {
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
                         ? allowsResult(soFar, call, difference)
                         : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
-                return allowed || lostToPoison(soFar, call, difference) ? null : new Violation(difference, message(call, difference)).inCall(i);
+                return allowed || lostToPoison(soFar, call, difference)
+                        ? null
+                        : new Violation(difference, message(call, difference)).inCall(i);
             }
         }
         return null;
@@ -96,8 +98,7 @@ public final class Compatibility {
                 : now.kind() == Kind.WRONG_RESULT
                         && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(now.found()));
         Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
-        return reported
-                && poisoned(program, fault ? pages.page(now.page()) : pages);
+        return reported && poisoned(program, fault ? pages.page(now.page()) : pages);
     }
 
     private static boolean poisoned(Program program, Range pages) {
@@ -116,7 +117,8 @@ public final class Compatibility {
             case HWPOISON -> List.of("EFAULT", "EBUSY", "EHWPOISON");
             case POPULATE_READ, POPULATE_WRITE, VMSPLICE, PIN, INSPECT ->
                 mayUserfault(program, call.range()) ? List.of("EFAULT") : List.of();
-            case MLOCK -> mayUserfault(program, call.range()) || poisoned(program, call.range()) ? List.of("ENOMEM") : List.of();
+            case MLOCK ->
+                mayUserfault(program, call.range()) || poisoned(program, call.range()) ? List.of("ENOMEM") : List.of();
             default -> List.of();
         };
         return errors.contains(Errno.text(result.found()));
