@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.host.Digest;
+import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.campaign.Campaign;
 import dev.pagetwin.checker.kernel.campaign.Journal;
 import dev.pagetwin.checker.kernel.campaign.Store;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -49,9 +51,16 @@ final class KernelSearch {
      * @param cache a directory for the index of the base
      * @param index the budget of that index
      * @param seed that of that index, which the base decides
+     * @param features those of the base, given those of the tested kernel
      * @param incomplete whether changed lines that did not run are worth a longer search
      */
-    record Tree(Path cache, Budget index, long seed, SearchReport.Policy policy, Predicate<BitSet> incomplete) {}
+    record Tree(
+            Path cache,
+            Budget index,
+            long seed,
+            UnaryOperator<Capabilities> features,
+            SearchReport.Policy policy,
+            Predicate<BitSet> incomplete) {}
 
     /** That of the search that {@code --resume} goes on with. */
     private record Seed(long value) {}
@@ -106,10 +115,18 @@ final class KernelSearch {
                 target.regressions().stream().map(KernelInputs::read).toList();
         Index index = tree == null || !corpus.kernels().directed() ? null : index(tree, inputs);
         Dice dice = new Dice(seed);
-        List<StartState> starts = index == null ? corpus.valid().covering(dice.split()) : index.starts();
+        // The patch may have broken a feature that the states of the index use.
+        Predicate<StartState> valid = start -> corpus.valid().vary(start, start.values()) != null;
+        List<StartState> starts = index == null || !index.starts().stream().allMatch(valid)
+                ? corpus.valid().covering(dice.split())
+                : index.starts();
         Predicate<KernelFunction> changed = one -> changedFunctions.contains(one.name())
                 || one.has(campaign.patch().old());
-        List<State> seeds = index == null ? List.of() : index.entering(changed);
+        List<State> seeds = index == null
+                ? List.of()
+                : index.entering(changed).stream()
+                        .filter(one -> valid.test(one.start()))
+                        .toList();
         Set<Name> chosen = target.search().strategies();
 
         List<BreadthFirst.Mechanism> mechanisms = chosen.contains(Name.BREADTH_FIRST)
@@ -203,7 +220,8 @@ final class KernelSearch {
         if (base == null || vm == null) {
             return null;
         }
-        Campaign ofBase = new Campaign(vm.withChangedCode(new BitSet()), null, run.features(), Patch.NONE);
+        Capabilities features = tree.features.apply(run.features());
+        Campaign ofBase = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
         Store store = new Store(tree.cache, ofBase, run.summary()::problem);
         String name = "index-"
                 + Digest.of(
@@ -218,7 +236,7 @@ final class KernelSearch {
         // VMs of its own, since those of the base report the code that this patch changes.
         try (VmPool vms = new VmPool(ofBase.vm())) {
             Index.Builder builder = new Index.Builder(base.functions(), context.progress(), context.stop());
-            Corpus all = new Corpus(new Kernels(run.features(), Patch.NONE, vms, null), true);
+            Corpus all = new Corpus(new Kernels(features, Patch.NONE, vms, null), true);
             Dice dice = new Dice(tree.seed);
             List<StartState> starts = all.valid().covering(dice.split());
             run.releaseVms();

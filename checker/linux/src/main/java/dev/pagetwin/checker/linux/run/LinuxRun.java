@@ -46,6 +46,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -83,8 +84,11 @@ final class LinuxRun implements AutoCloseable {
     /** They stay booted for the whole command. */
     private final Map<Runner, VmPool> runners = new HashMap<>();
 
-    /** The features that the series has lost, once the base was probed. */
-    private @Nullable List<TestResult> lost;
+    /** The features that the series has lost. */
+    private List<TestResult> lost = List.of();
+
+    /** Null until the base was probed. */
+    private @Nullable Capabilities baseFeatures;
 
     /** A base kernel that boots. */
     private record Base(Build build, VmConfig vm, Runner runner, PatchCoverage reversed) {}
@@ -212,11 +216,17 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private KernelSearch.Tree tree(@Nullable Base base, Predicate<BitSet> incomplete) {
-        return tree(base == null ? patched : base.build(), policy(base), incomplete);
+        return tree(
+                base == null ? patched : base.build(), tested -> baseFeatures(base, tested), policy(base), incomplete);
     }
 
-    private KernelSearch.Tree tree(Build base, SearchReport.Policy policy, Predicate<BitSet> incomplete) {
-        return new KernelSearch.Tree(base.directory(), indexBudget, LinuxKernels.seed(base), policy, incomplete);
+    private KernelSearch.Tree tree(
+            Build base,
+            UnaryOperator<Capabilities> features,
+            SearchReport.Policy policy,
+            Predicate<BitSet> incomplete) {
+        return new KernelSearch.Tree(
+                base.directory(), indexBudget, LinuxKernels.seed(base), features, policy, incomplete);
     }
 
     KernelReport explore(ExploreRequest how) {
@@ -356,19 +366,20 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private List<TestResult> lostFeatures(@Nullable Base base, Capabilities patched) {
-        List<TestResult> tests = lost;
-        if (tests == null) {
-            tests = base == null ? List.of() : PatchVerdict.lostFeatures(featuresOf(base, patched), patched);
-            if (!values.equals(KnobValues.NONE)) {
-                // To take a call's effect away may be what a knob is for.
-                tests = tests.stream()
-                        .map(test ->
-                                test.isNewFailure() ? test : TestResult.of(test.name(), Verdict.SKIP, test.message()))
-                        .toList();
-            }
-            lost = tests;
+        // To take a call's effect away may be what a knob is for.
+        lost = PatchVerdict.lostFeatures(baseFeatures(base, patched), patched).stream()
+                .map(test -> test.isNewFailure() || values.equals(KnobValues.NONE)
+                        ? test
+                        : TestResult.of(test.name(), Verdict.SKIP, test.message()))
+                .toList();
+        return lost;
+    }
+
+    private Capabilities baseFeatures(@Nullable Base base, Capabilities patched) {
+        if (baseFeatures == null) {
+            baseFeatures = base == null ? patched : featuresOf(base, patched);
         }
-        return tests;
+        return baseFeatures;
     }
 
     /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */
@@ -463,9 +474,7 @@ final class LinuxRun implements AutoCloseable {
                         boolean listed = context.baseline().signatures().contains(test.signature());
                         all.tests().add(listed ? test : test.withSignature(test.signature() + some.signature()));
                     }
-                    Stream.ofNullable(further.lost)
-                            .flatMap(List::stream)
-                            .forEach(test -> summary.line(Topic.SKIPPED, test.name() + some.signature()));
+                    further.lost.stream().forEach(test -> summary.line(Topic.SKIPPED, test.name() + some.signature()));
                     List<TestResult> changes = further.summary.changes().stream()
                             .map(change -> change.withDetail(change.detail() + "\n  with" + some.options("", "")))
                             .toList();
@@ -532,7 +541,7 @@ final class LinuxRun implements AutoCloseable {
     /** Returns the instructions that ran. The base is compared with itself, so that none of its bugs is new. */
     private BitSet searchBase(Base base, BitSet changedCode, Predicate<BitSet> incomplete) {
         VmConfig vm = base.vm().withChangedCode(changedCode);
-        KernelSearch.Tree tree = tree(base.build(), SearchReport.Policy.LENIENT, incomplete);
+        KernelSearch.Tree tree = tree(base.build(), UnaryOperator.identity(), SearchReport.Policy.LENIENT, incomplete);
         return KernelRun.run(
                         kernel(vm, base),
                         runner(vm),
