@@ -2,7 +2,6 @@ package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -62,13 +61,10 @@ public record JobResult(
     /**
      * A race that has passed.
      *
-     * @param racing the move that the strategy chose against the changed call
-     * @param needsBoth whether it ran the patch although neither call does alone
      * @param outcome a hash of what the race left behind
      * @param points at how many instructions the first call can be interrupted
      */
-    public record Schedule(
-            Race race, Move racing, Reach reach, boolean needsBoth, Code code, int outcome, int points) {}
+    public record Schedule(Race race, Reach reach, Code code, int outcome, int points) {}
 
     /** The differences are those from the same schedule on the base. */
     public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}

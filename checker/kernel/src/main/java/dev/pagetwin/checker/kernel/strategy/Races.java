@@ -23,10 +23,8 @@ import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Alphabet;
 import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.Race;
-import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -37,6 +35,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -50,11 +49,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Lets the calls that reach the patch race with others, in both roles: with one preemption, with two, and on two CPUs.
  * No racing call and no moment is ruled out. Code that only a race reaches retries or backs out, which is where
- * references get lost. So a new path gets a leak check, a comparison with the base, and more schedules, also in
- * other states.
+ * references get lost. So a new path gets a leak check and a comparison with the base.
  */
 public final class Races implements Strategy {
-    private static final int RACING_CALLS = 4, SCHEDULES = 4;
+    private static final int SCHEDULES = 4;
 
     /** In microseconds. Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_TIME = 800;
@@ -66,11 +64,9 @@ public final class Races implements Strategy {
     private final Set<List<Object>> seen = new HashSet<>();
     private final Deque<Job> leakChecks = new ArrayDeque<>();
     private final Deque<Job> comparisons = new ArrayDeque<>();
-    private final Deque<Job> rewards = new ArrayDeque<>();
+
     private final Set<Integer> sites = new HashSet<>();
 
-    /** The pairs of calls that were the first to reach a site of the patch, or reach it only together. */
-    private final List<Sample> reaching = new ArrayList<>();
     /** For each path with new code. A leak shows only if its schedule hits the window each time that it is repeated. */
     private final Map<Integer, Integer> checksDue = new HashMap<>();
 
@@ -96,7 +92,7 @@ public final class Races implements Strategy {
         Job job = switch (turn++ % 7) {
             case 1, 4 -> leakChecks.poll();
             case 2, 3, 6 -> comparisons.poll();
-            case 5 -> rewards.poll();
+
             default -> null;
         };
         Agenda.Turn next = job == null ? calls.next() : null;
@@ -104,33 +100,28 @@ public final class Races implements Strategy {
             return job;
         }
         Transition one = next.transition();
-        if (!reaching.isEmpty() && dice.oneIn(3)) {
-            return dice.of(reaching).in(one.from(), 1, dice);
-        }
+
         int cpus = Budget.cpus(++samples, corpus.kernels().features());
-        // Changed code that has not run may be for a race in a call that does not get there alone.
-        Move whole = new Move(
-                one.move().call().with(Arg.GRANULE, 0), Part.WHOLE, one.move().to());
-        Move move = corpus.horizon() != Corpus.Distance.HIT && dice.oneIn(3) ? whole : one.move();
-        return new Sample(one.from(), move, racing(one, move), SCHEDULES, cpus, dice.seed());
+        return new Sample(one.from(), one.move(), racing(one), cpus, dice.seed());
     }
 
     /**
-     * The call itself, often its predecessor, one that contends for pages, one that isolates and locks them, one that runs
-     * the patch too, one that changes pages, and any.
+     * The call itself, often its predecessor, one that contends for pages, one that takes them away without the mmap lock,
+     * one that runs the patch too, one that changes pages, and any.
      */
-    private List<Move> racing(Transition one, Move own) {
+    private List<Move> racing(Transition one) {
+        Move own = one.move();
         List<Move> moves = dice.shuffled(
                 Alphabet.of(corpus.kernels().features(), one.from()).all());
         Part same = own.part() == Part.WHOLE || own.part() == Part.GIVEN ? Part.HEAD : own.part();
         moves.removeIf(move -> !mayRace(move)
-                || move.has(CallRow.Flag.SLOW) && !dice.oneIn(RACING_CALLS)
+                || move.has(CallRow.Flag.SLOW) && !dice.oneIn(4)
                 || move.part() != same
                         && (move.part() != Part.WHOLE || move.type().access()));
         List<Predicate<Move>> classes = List.of(
                 move -> move.has(CallRow.Flag.CONTENDS),
-                move -> (move.type() == CallType.MIGRATE || move.type() == CallType.PAGEOUT)
-                        && move.call().mm() == own.call().mm(),
+                move -> EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE)
+                        .contains(move.type()),
                 move -> corpus.distance(move) == Corpus.Distance.HIT,
                 move -> move.has(CallRow.Flag.DESTRUCTIVE)
                         || !CallTable.row(move.type()).family().isEmpty(),
@@ -147,10 +138,10 @@ public final class Races implements Strategy {
     }
 
     /**
-     * So many schedules of a call against each of some others. {@link Move#IDLE} stands for the call that has led to
+     * A few schedules of a call against each of some others. {@link Move#IDLE} stands for the call that has led to
      * the state: if that is interrupted, the changed code finds its work half done.
      */
-    record Sample(State from, Move move, List<Move> racing, int schedules, int cpus, long seed) implements Job {
+    record Sample(State from, Move move, List<Move> racing, int cpus, long seed) implements Job {
         @Override
         public void run(Worker worker) {
             AddressSpace space = AddressSpace.of(worker.kernels().features(), from);
@@ -165,7 +156,7 @@ public final class Races implements Strategy {
             AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
             for (Move other : racing) {
                 Call call = single(space.place(other), 1);
-                for (int i = 0; i < schedules && !worker.spent(2 * Budget.JOB); i++) {
+                for (int i = 0; i < SCHEDULES && !worker.spent(2 * Budget.JOB); i++) {
                     // In the longest list the page changes, and returns to the state in which the first call found it.
                     List<Call> calls = dice.oneIn(3)
                             ? List.of(call, own)
@@ -173,15 +164,11 @@ public final class Races implements Strategy {
                     Race race = other.equals(Move.IDLE) && earlier != null
                             ? Race.of(earlier, cpus, List.of(last, own))
                             : Race.of(space, cpus, calls);
-                    if (race != null && !attempt(worker, race, other, dice, latency)) {
+                    if (race != null && !attempt(worker, race, dice, latency)) {
                         return;
                     }
                 }
             }
-        }
-
-        Sample in(State state, int onCpus, Dice dice) {
-            return new Sample(state, move, racing, schedules, onCpus, dice.seed());
         }
 
         /** The specification orders only accesses of one instruction. Each thread writes a granule of its own. */
@@ -195,7 +182,7 @@ public final class Races implements Strategy {
         }
 
         /** Returns whether it has passed. A bug of the base would fail at many points. */
-        private boolean attempt(Worker worker, Race untimed, Move other, Dice dice, int latency) {
+        private boolean attempt(Worker worker, Race untimed, Dice dice, int latency) {
             Profile first = worker.profile(untimed.path(), untimed.calls().get(0));
             Profile second = cpus == 1 && dice.oneIn(3)
                     ? worker.profile(untimed.path(), untimed.calls().get(1))
@@ -220,15 +207,11 @@ public final class Races implements Strategy {
                 Patch patch = worker.kernels().patch();
                 Code code = trace.code(race.first(), end);
                 Reach reach = Reach.of(patch, code, trace.branches(race.first(), end));
-                boolean needsBoth = reach.path() != 0
-                        && untimed.calls().stream()
-                                .limit(2)
-                                .map(call -> worker.profile(race.path(), call))
-                                .allMatch(alone -> alone != null && !alone.runsPatch());
+
                 Code ran = worker.kernels().directed() ? code.within(patch.functions()) : code;
                 int left = List.copyOf(RaceComparison.outcome(race, outcome).values())
                         .hashCode();
-                worker.result().schedules().add(new Schedule(race, other, reach, needsBoth, ran, left, first.length()));
+                worker.result().schedules().add(new Schedule(race, reach, ran, left, first.length()));
             }
             return outcome.failure() == null;
         }
@@ -254,7 +237,7 @@ public final class Races implements Strategy {
             for (List<Schedule> alike : byCalls.values()) {
                 possible += alike.get(0).points();
                 boolean timed = alike.stream().map(Schedule::outcome).distinct().count() > 1;
-                alike.forEach(schedule -> learn(sample, schedule, timed || schedule.needsBoth()));
+                alike.forEach(schedule -> learn(sample, schedule, timed));
             }
         }
     }
@@ -271,25 +254,13 @@ public final class Races implements Strategy {
         if (due > 0 || newPath) {
             enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0);
         }
-        Move racing = schedule.racing();
-        Sample more = new Sample(sample.from, sample.move, List.of(racing), RACING_CALLS * SCHEDULES, sample.cpus, 0);
-        if (newCode) {
-            rewards.add(more.in(sample.from, sample.cpus, dice));
-        }
-        StartState untagged = corpus.valid().vary(sample.from.start(), List.of(Dimension.value("tags=none")));
-        if (newSite && untagged != null) {
-            // Most states have tags, and most memory has none.
-            rewards.add(more.in(new State(untagged, sample.from.moves()), 1, dice));
-        }
-        if (newSite || schedule.needsBoth() && seen.add(List.of(sample.move.type(), racing.type()))) {
-            reaching.add(more);
-        }
+
         if (schedule.reach().path() != 0
                 && corpus.kernels().compared()
                 && RaceComparison.applies(sample.from, schedule.race())
                 && (newCode || timed && seen.add(List.of("outcome", schedule.outcome())))) {
             Job comparison = new RaceComparison(sample.from, schedule.race());
-            enqueue(comparisons, comparison, newCode || sample.schedules > SCHEDULES);
+            enqueue(comparisons, comparison, newCode);
         }
     }
 
