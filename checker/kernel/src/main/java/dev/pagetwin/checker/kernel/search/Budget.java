@@ -7,12 +7,12 @@ import dev.pagetwin.checker.kernel.calls.Feature;
  * How much a search does, and all constants of its scheduling. A step is the work of an average call.
  *
  * @param steps bounds all strategies, and the work on their failures. The last job may exceed it.
- * @param extended the same while changed lines have not run, or the patch changes behaviour
+ * @param extended the same while changed lines have not run, new paths still turn up, or the patch changes behaviour
  */
 public record Budget(long steps, long extended) {
     public static final Budget UNLIMITED = of(Long.MAX_VALUE);
 
-    public static final Budget FOR_PATCH = new Budget(30_000, 75_000);
+    public static final Budget FOR_PATCH = new Budget(36_000, 75_000);
     public static final Budget FOR_KERNEL = of(100_000);
 
     /** A job starts no further test after so many steps. */
@@ -30,7 +30,7 @@ public record Budget(long steps, long extended) {
 
     /** For the {@link Index}, which is built once for each base. */
     public Budget forIndex() {
-        return of(3 * Math.min(steps, FOR_PATCH.steps));
+        return of(3 * Math.min(steps, 30_000));
     }
 
     /** In percent. What one strategy leaves goes to the others. */

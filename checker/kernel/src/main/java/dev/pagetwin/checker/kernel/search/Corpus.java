@@ -56,6 +56,7 @@ public final class Corpus {
     private final BitSet inChangedFunctions = new BitSet();
     private final BitSet ranPlainly = new BitSet();
     private final Map<List<Object>, Integer> smallest = new HashMap<>();
+    private long stepsAtNewPath;
     private boolean entered;
     private boolean hit;
     private boolean changesBehaviour;
@@ -145,6 +146,9 @@ public final class Corpus {
         Call kind =
                 one.move().injected() ? Call.of(one.move().type()) : one.move().kind();
         boolean simpler = one.size() < smallest.getOrDefault(path, Integer.MAX_VALUE);
+        if (one.ranPatch() && !one.idle() && !one.move().injected() && !smallest.containsKey(path)) {
+            stepsAtNewPath = total.statistics().get(Statistics.STEPS);
+        }
         smallest.merge(path, one.size(), Math::min);
         boolean newDifference = false;
         for (Behaviour.Difference difference : one.differences()) {
@@ -221,6 +225,11 @@ public final class Corpus {
     /** Whether a transition that ran the patch differs from the base. That is not confirmed yet. */
     public boolean changesBehaviour() {
         return changesBehaviour;
+    }
+
+    /** Whether a plain call has taken a new path through the patch in the last third of the search. */
+    public boolean findsNewPaths() {
+        return 3 * stepsAtNewPath > 2 * total.statistics().get(Statistics.STEPS);
     }
 
     /** Whether the way to a state may show a security bug. */

@@ -59,6 +59,8 @@ public final class BreadthFirst implements Strategy {
     public enum Mechanism {
         /** Runs the programs of the index. */
         SEED,
+        /** Makes a call with each flag and on each part of a plain folio, with tags and without. */
+        SWEEP,
         /** Makes a transition again, with one dimension of its start state changed. */
         VARY,
         /** Makes it again after one more call. */
@@ -75,11 +77,15 @@ public final class BreadthFirst implements Strategy {
         EXHAUST;
 
         /** The turns in the check of a patch or a kernel. */
-        public static final List<Mechanism> CHECK = List.of(
-                SEED, SEED, VARY, FOLLOW, WIDEN, COMPARE, PURSUE, SEED, VARY, PRECEDE, PURSUE, CHECK_LEAKS, WIDEN);
+        public static final List<Mechanism> CHECK = Stream.concat(
+                        Stream.of(SEED, SEED, VARY, FOLLOW, WIDEN, COMPARE, VARY, PURSUE),
+                        Stream.of(SEED, SWEEP, VARY, PRECEDE, PURSUE, CHECK_LEAKS, VARY, WIDEN))
+                .toList();
 
         /** Those that build an index. It needs the code of each call, and no read-back. */
         public static final List<Mechanism> INDEX = List.of(WIDEN, WIDEN, FOLLOW, WIDEN, WIDEN, VARY);
+
+        private static final Set<Mechanism> ONCE = Set.of(SWEEP, COMPARE, CHECK_LEAKS);
     }
 
     private final Corpus corpus;
@@ -97,6 +103,7 @@ public final class BreadthFirst implements Strategy {
     private final Tally tried = new Tally();
     private final Map<Move, int[]> triedWithValue = new HashMap<>();
     private final Set<List<Object>> reached = new HashSet<>();
+
     private final Set<Integer> visited = new HashSet<>();
 
     /** In steps. Leak checks get at most a sixth of the work: one of huge pages costs as much as many tours. */
@@ -118,6 +125,7 @@ public final class BreadthFirst implements Strategy {
         this.valid = corpus.valid();
         this.starts = starts;
         this.queue = new ArrayDeque<>(queue);
+        this.queue.removeIf(state -> state.last().injected());
         this.dice = dice;
         this.mechanisms = mechanisms;
         this.depth = depth;
@@ -126,9 +134,7 @@ public final class BreadthFirst implements Strategy {
     /** For a budget. {@code seeds} are the programs of the index that enter a changed function. */
     public static BreadthFirst sampling(
             Corpus corpus, List<StartState> starts, List<State> seeds, Dice dice, List<Mechanism> mechanisms) {
-        List<State> plain =
-                seeds.stream().filter(seed -> !seed.last().injected()).toList();
-        return new BreadthFirst(corpus, starts, plain, dice, mechanisms, 0);
+        return new BreadthFirst(corpus, starts, seeds, dice, mechanisms, 0);
     }
 
     /** Makes every call after up to {@code depth - 1} that build states, and then ends. */
@@ -146,18 +152,19 @@ public final class BreadthFirst implements Strategy {
             Job job = mechanism == Mechanism.CHECK_LEAKS
                     ? LeakCheck.of(
                             leakCredit < 0 ? List.of() : agenda(mechanism).nextAlike(2 * STATES, "swap"), kernel)
-                    : tour(plans(mechanism));
+                    : tour(mechanism);
             if (job != null) {
                 return job;
             }
         }
         // Another strategy may wait for transitions that the index does not have.
-        return depth == 0 && !corpus.hit() ? tour(widen()) : null;
+        return depth == 0 && !corpus.hit() ? tour(Mechanism.WIDEN) : null;
     }
 
     private List<Plan> plans(Mechanism mechanism) {
         return switch (mechanism) {
             case SEED -> seed();
+            case SWEEP -> around(mechanism, 1, this::sweep);
             case VARY ->
                 around(
                         mechanism,
@@ -178,27 +185,24 @@ public final class BreadthFirst implements Strategy {
     }
 
     private Agenda agenda(Mechanism mechanism) {
-        Predicate<Transition> plain = one -> !one.move().injected();
-        Predicate<Transition> judged = plain.and(one -> one.result() != Transition.Result.MISSED_PATCH);
-        return agendas.computeIfAbsent(mechanism, any -> switch (mechanism) {
-            case CHECK_LEAKS -> new Agenda(corpus, 1, judged);
-            case COMPARE ->
-                new Agenda(
-                        corpus,
-                        1,
-                        judged.and(one -> corpus.kernels().compared()
-                                && one.result() != Transition.Result.COMPARED
-                                && Transition.comparable(one.from().moves())));
-            case PURSUE ->
-                new Agenda(
-                        corpus,
-                        Integer.MAX_VALUE,
-                        one -> one.reach().differs() || !one.differences().isEmpty());
+        int turns = Mechanism.ONCE.contains(mechanism) ? 1 : Integer.MAX_VALUE;
+        return agendas.computeIfAbsent(mechanism, any -> new Agenda(corpus, turns, one -> wants(mechanism, one)));
+    }
+
+    private boolean wants(Mechanism mechanism, Transition one) {
+        State from = one.from();
+        boolean plain = !one.move().injected();
+        boolean judged = plain && one.result() != Transition.Result.MISSED_PATCH;
+        boolean uncompared = corpus.kernels().compared() && one.result() != Transition.Result.COMPARED;
+        return switch (mechanism) {
+            case SWEEP -> judged && !one.idle() && isFirst(mechanism, from.start(), one);
+            case CHECK_LEAKS -> judged;
+            case COMPARE -> judged && uncompared && Transition.comparable(from.moves());
+            case PURSUE -> one.reach().differs() || !one.differences().isEmpty();
             // A patch to an error path needs other states too.
-            case VARY, PRECEDE ->
-                new Agenda(corpus, Integer.MAX_VALUE, plain.or(one -> one.ranPatch() && !corpus.hit()));
-            default -> new Agenda(corpus, Integer.MAX_VALUE, plain);
-        });
+            case VARY, PRECEDE -> plain || one.ranPatch() && !corpus.hit();
+            default -> plain;
+        };
     }
 
     private List<Plan> around(Mechanism mechanism, int count, Function<Transition, List<Plan>> plans) {
@@ -207,15 +211,18 @@ public final class BreadthFirst implements Strategy {
                 .toList();
     }
 
-    private @Nullable Job tour(List<Plan> plans) {
-        List<Plan> useful =
-                plans.stream().filter(plan -> !plan.moves().isEmpty()).toList();
+    private @Nullable Job tour(Mechanism mechanism) {
+        List<Plan> useful = plans(mechanism).stream()
+                .filter(plan -> !plan.moves().isEmpty())
+                .toList();
         for (Plan plan : useful) {
-            possible += visited.add(plan.state().toString().hashCode())
-                    ? alphabet(plan.state()).all().size()
+            State state = plan.state();
+            possible += visited.add(state.toString().hashCode())
+                    ? alphabet(state).all().size()
                     : 0;
         }
-        return useful.isEmpty() ? null : new Visit.Tour(useful, depth == 0 ? Budget.JOB : Long.MAX_VALUE);
+        long steps = Budget.JOB * (mechanism == Mechanism.SWEEP ? 4 : 1);
+        return useful.isEmpty() ? null : new Visit.Tour(useful, depth == 0 ? steps : Long.MAX_VALUE);
     }
 
     private List<Plan> seed() {
@@ -226,18 +233,43 @@ public final class BreadthFirst implements Strategy {
         return plans;
     }
 
-    /** With so many of the values that were tried least in a context. */
+    /** Most memory is in such a state, but hardly any covering state is, and so few programs of the index. */
+    private List<Plan> sweep(Transition one) {
+        return Stream.of(StartState.DEFAULT, StartState.parse("tags=none"))
+                .flatMap(plain ->
+                        Stream.ofNullable(valid.vary(plain, kindOf(one.from().start()))))
+                .distinct()
+                .map(State::new)
+                .map(state -> plan(
+                        state,
+                        leastTried(state, move -> move.type() == one.move().type(), MANY_CALLS),
+                        Checks.DIRECTED))
+                .toList();
+    }
+
+    /** These two dimensions decide most about the code that a call runs. */
+    private static List<Value> kindOf(StartState start) {
+        return List.of(start.get("backing"), start.get("folio"));
+    }
+
+    private boolean isFirst(Mechanism mechanism, StartState start, Transition one) {
+        return reached.add(List.of(mechanism, kindOf(start), one.move().type(), one.ranPatch()));
+    }
+
+    /** With so many of the values that were tried least in a context, and on a kind of folio that is new to the call. */
     private List<Plan> vary(Transition one, Object context, int count) {
         StartState start = one.from().start();
         List<Value> others = dice.shuffled(Dimension.VALUES);
         others.removeAll(start.values());
         List<Plan> plans = new ArrayList<>(List.of(plan(
                 simpler(one), Stream.of(one.move().with(Arg.MM, 0), one.move()), Checks.DIRECTED)));
-        for (Value value : tried.least(context, others, count)) {
-            Stream.ofNullable(valid.vary(start, List.of(value)))
-                    .forEach(varied ->
-                            plans.add(again(one, new State(varied, one.from().moves()))));
-        }
+        Stream<Value> newKind = others.stream()
+                .filter(value -> isFirst(Mechanism.VARY, start.with(List.of(value)), one))
+                .limit(corpus.indexing() ? 0 : 1);
+        Stream.concat(newKind, tried.least(context, others, count).stream())
+                .flatMap(value -> Stream.ofNullable(valid.vary(start, List.of(value))))
+                .forEach(varied ->
+                        plans.add(again(one, new State(varied, one.from().moves()))));
         return plans;
     }
 

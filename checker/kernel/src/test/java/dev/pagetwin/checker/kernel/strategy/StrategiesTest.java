@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.kernel.compare.Change;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Transition;
+import dev.pagetwin.checker.kernel.search.Visit;
 import dev.pagetwin.checker.kernel.search.Visit.Checks;
 import dev.pagetwin.checker.kernel.state.Dice;
+import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -186,5 +189,38 @@ class StrategiesTest {
         FakeSearch search = search("warning made_up on munmap, mmap, read, madvise.pageout, read");
         assertThat(search.make(Checks.READ_BACK, "backing=shared; munmap").bugs())
                 .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
+        FakeSearch search = search("").make(Checks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
+        Strategy sweep = BreadthFirst.sampling(
+                search.corpus, FakeSearch.STARTS, List.of(), new Dice(1), List.of(BreadthFirst.Mechanism.SWEEP));
+        Visit.Tour tour = (Visit.Tour) sweep.next();
+        assertThat(tour.plans())
+                .extracting(plan -> plan.state().toString())
+                .containsExactly("folio=mthp", "folio=mthp,tags=none");
+        assertThat(tour.plans())
+                .allSatisfy(plan -> assertThat(plan.moves()).hasSize(4).allMatch(move -> move.type() == CallType.COLD));
+        search.run(tour);
+        assertThat(sweep.next()).isNull();
+    }
+
+    @Test
+    void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
+        Races races = new Races(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1));
+        assertThat(Stream.generate(races::next).limit(10))
+                .allSatisfy(job -> assertThat(((Races.Sample) job).racing())
+                        .extracting(Move::type)
+                        .contains(CallType.RECLAIM));
+    }
+
+    @Test
+    void aSearchKnowsWhetherItStillFindsNewPaths() {
+        FakeSearch search = search("branch on fork, madvise.cold").make(Checks.DIRECTED, CHANGED);
+        search.make(Checks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
+        assertThat(search.corpus.findsNewPaths()).isFalse();
+        search.make(Checks.DIRECTED, "default; fork; madvise.cold");
+        assertThat(search.corpus.findsNewPaths()).isTrue();
     }
 }

@@ -146,18 +146,17 @@ final class Triage implements Scheduler.Listener {
     public boolean wantsMore(Corpus corpus) {
         BitSet ran = (BitSet) corpus.total().coverage().clone();
         ran.or(run.runner().coverage());
-        boolean more = !failed && (corpus.changesBehaviour() || incomplete.test(ran));
-        if (more) {
-            OverallProgress.stage(context, 0.5);
-            run.summary()
-                    .detail(
-                            Topic.BUDGET,
-                            "raised, for "
-                                    + (corpus.changesBehaviour()
-                                            ? "a difference from the base"
-                                            : "lines that had not run"));
+        String reason = corpus.changesBehaviour()
+                ? "a difference from the base"
+                : incomplete.test(ran)
+                        ? "lines that had not run"
+                        : corpus.findsNewPaths() ? "new paths through the patch" : null;
+        if (failed || reason == null) {
+            return false;
         }
-        return more;
+        OverallProgress.stage(context, 0.5);
+        run.summary().detail(Topic.BUDGET, "raised, for " + reason);
+        return true;
     }
 
     @Override
