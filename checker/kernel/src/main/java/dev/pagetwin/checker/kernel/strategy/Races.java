@@ -31,14 +31,13 @@ import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,8 +61,8 @@ public final class Races implements Strategy {
     private final Agenda calls;
     private final Tally tried = new Tally();
     private final Set<List<Object>> seen = new HashSet<>();
-    private final Deque<Job> leakChecks = new ArrayDeque<>();
-    private final Deque<Job> comparisons = new ArrayDeque<>();
+    private final LinkedList<Job> leakChecks = new LinkedList<>();
+    private final LinkedList<Job> comparisons = new LinkedList<>();
 
     private final Set<Integer> sites = new HashSet<>();
 
@@ -252,23 +251,15 @@ public final class Races implements Strategy {
         int due = newCode ? SCHEDULES : checksDue.getOrDefault(context, 0);
         checksDue.put(context, due - 1);
         if (due > 0 || newPath) {
-            enqueue(leakChecks, new LeakCheck(List.of(schedule.race().program()), List.of()), due > 0);
+            Job check = new LeakCheck(List.of(schedule.race().program()), List.of());
+            leakChecks.add(due > 0 ? 0 : leakChecks.size(), check);
         }
 
         if (schedule.reach().path() != 0
                 && corpus.kernels().compared()
                 && RaceComparison.applies(sample.from, schedule.race())
                 && (newCode || timed && seen.add(List.of("outcome", schedule.outcome())))) {
-            Job comparison = new RaceComparison(sample.from, schedule.race());
-            enqueue(comparisons, comparison, newCode);
-        }
-    }
-
-    private static void enqueue(Deque<Job> jobs, Job job, boolean urgent) {
-        if (urgent) {
-            jobs.addFirst(job);
-        } else {
-            jobs.addLast(job);
+            comparisons.add(newCode ? 0 : comparisons.size(), new RaceComparison(sample.from, schedule.race()));
         }
     }
 
