@@ -7,7 +7,7 @@ import dev.pagetwin.checker.kernel.calls.Feature;
  * How much a search does, and all constants of its scheduling. A step is the work of an average call.
  *
  * @param steps bounds all strategies, and the work on their failures. The last job may exceed it.
- * @param extended the same while changed lines have not run, new paths still turn up, or the patch changes behaviour
+ * @param extended the same if {@link Scheduler.Listener#wantsMore}
  */
 public record Budget(long steps, long extended) {
     public static final Budget UNLIMITED = of(Long.MAX_VALUE);

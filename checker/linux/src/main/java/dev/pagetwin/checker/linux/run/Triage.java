@@ -32,6 +32,7 @@ final class Triage implements Scheduler.Listener {
     private final Predicate<BitSet> incomplete;
     private final InterimFiles files;
     private final Bugs bugs;
+    private final Extension extension = new Extension();
     private final Map<Finding, Strategy.Name> foundBy = new HashMap<>();
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
     private LongSupplier reused = () -> 0;
@@ -75,6 +76,7 @@ final class Triage implements Scheduler.Listener {
 
     @Override
     public long take(Strategy.Name strategy, JobResult result) {
+        extension.add(result);
         return judge(strategy, result.failures());
     }
 
@@ -146,11 +148,8 @@ final class Triage implements Scheduler.Listener {
     public boolean wantsMore(Corpus corpus) {
         BitSet ran = (BitSet) corpus.total().coverage().clone();
         ran.or(run.runner().coverage());
-        String reason = corpus.changesBehaviour()
-                ? "a difference from the base"
-                : incomplete.test(ran)
-                        ? "lines that had not run"
-                        : corpus.findsNewPaths() ? "new paths through the patch" : null;
+        boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.known() && !bug.isNew());
+        String reason = extension.reason(corpus, unconfirmed, incomplete.test(ran));
         if (failed || reason == null) {
             return false;
         }

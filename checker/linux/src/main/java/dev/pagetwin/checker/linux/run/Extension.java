@@ -1,0 +1,36 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.search.Corpus;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import java.util.HashSet;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Decides whether a search that has found no new failure goes on past the default budget. */
+final class Extension {
+    private final Set<Integer> sitesOfRaces = new HashSet<>();
+    private final Set<Integer> sitesOfCalls = new HashSet<>();
+
+    void add(JobResult result) {
+        result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
+        result.transitions().stream()
+                .map(JobResult.Made::transition)
+                .filter(one -> !one.move().injected())
+                .forEach(one -> sitesOfCalls.addAll(one.reach().sites()));
+    }
+
+    /** Null if there is none. */
+    @Nullable
+    String reason(Corpus corpus, boolean unconfirmedFailure, boolean linesLeft) {
+        if (unconfirmedFailure || corpus.changesBehaviour()) {
+            return "a difference from the base";
+        }
+        if (linesLeft) {
+            return "lines that had not run";
+        }
+        if (!sitesOfCalls.containsAll(sitesOfRaces)) {
+            return "changed code that only races reach";
+        }
+        return corpus.findsNewPaths() ? "new paths through the patch" : null;
+    }
+}

@@ -1,0 +1,29 @@
+package dev.pagetwin.checker.linux.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Strategy;
+import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.spec.syscall.CallType;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ExtensionTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                            | 1000 | false | false |
+            ''                            | 1000 | true  | false | a difference from the base
+            ''                            | 1000 | false | true  | lines that had not run
+            ''                            | 0    | false | false | new paths through the patch
+            branch on madvise.cold race=1 | 1000 | false | false | changed code that only races reach
+            """)
+    void aSearchGoesOnOnlyForAReason(String kernel, long steps, boolean unconfirmed, boolean linesLeft, String reason) {
+        FakeSearch search = FakeSearch.of(kernel, "", CallType.COLD)
+                .make(Checks.DIRECTED, "default; madvise.cold")
+                .check(steps, Strategy.Name.RACES);
+        Extension extension = new Extension();
+        search.results.forEach(extension::add);
+        assertThat(extension.reason(search.corpus, unconfirmed, linesLeft)).isEqualTo(reason);
+    }
+}
