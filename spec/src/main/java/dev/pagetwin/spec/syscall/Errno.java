@@ -37,4 +37,9 @@ public final class Errno {
                 ? FIRST.get((int) -result - 1)
                 : LATER.getOrDefault(-result, Long.toString(result));
     }
+
+    /** Whether {@link #text} gives this name to an error. */
+    public static boolean isName(String name) {
+        return FIRST.contains(name) || LATER.containsValue(name);
+    }
 }

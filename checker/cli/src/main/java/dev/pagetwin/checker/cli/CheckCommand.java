@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.options.BudgetOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
@@ -77,6 +78,12 @@ final class CheckCommand extends Command {
     private @Nullable Path counterexamples;
 
     @Option(
+            names = "--run",
+            paramLabel = "FILE",
+            description = "Also run this test, as pagetwin run does. Its lines count for coverage. Repeatable.")
+    private List<Path> tests = new ArrayList<>();
+
+    @Option(
             names = "--out",
             paramLabel = "DIR",
             description = "Directory for new counterexamples. Default: the current one.")
@@ -101,6 +108,10 @@ final class CheckCommand extends Command {
         if (!kernel && (resume != null || threads != null)) {
             reject("with --resume or --threads", "--engine", "--master", "--shards", "--conf");
         }
+        if (!kernel) {
+            reject("unless a kernel is booted", "--run");
+        }
+        UserTests own = target.tests(tests, false);
         if (kernel && resume != null) {
             // Before a kernel is built.
             Output.checkWritable(resume);
@@ -111,10 +122,9 @@ final class CheckCommand extends Command {
             try (@Nullable Cluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
                 RandomCheck.Settings settings =
                         new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
-                return (kernel
-                                ? target.openKernel(this, context, settings, cluster)
-                                : target.open(this, context, settings, null))
-                        .check(context);
+                return kernel
+                        ? target.openKernel(this, context, settings, cluster).check(own, context)
+                        : target.open(this, context, settings, null).check(context);
             }
         });
     }

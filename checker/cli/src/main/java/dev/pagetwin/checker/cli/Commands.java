@@ -12,6 +12,7 @@ public record Commands(String program, List<Class<?>> classes) {
             "pagetwin",
             List.of(
                     CheckCommand.class,
+                    RunCommand.class,
                     ExploreCommand.class,
                     ReplayCommand.class,
                     ShrinkCommand.class,

@@ -16,15 +16,14 @@ final class OptionGroups {
                     "Linux tree and patch series",
                     "--linux --patch --config --debug --no-functional-change --fail-under --lcov"),
             new Group("Kernel image", "--kernel --modules"),
-            new Group("Guest, with --linux or --kernel", "--append --set --state --strategy --fail-fast"),
+            new Group("Guest, with --linux or --kernel", "--append --set --run --state --strategy --fail-fast"),
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
             new Group("C source", "--source"),
             new Group(
-                    "Design and model",
-                    "--design --classpath --preset --bug --spec-only --symmetry --exhaustive --memory --races"),
+                    "Design and model", "--design --classpath --preset --bug --spec-only --symmetry --memory --races"),
             new Group(
                     "Search and budget",
-                    "--for --steps --depth --seed --counterexamples --threads --checkpoint --every --resume"),
+                    "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --every --resume"),
             new Group("Cluster", "--engine --master --shards --conf"),
             new Group(
                     "Verdict and reports",

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.run.CexFiles;
@@ -108,6 +109,21 @@ final class TargetOptions {
                 regressions,
                 settings.verbose(),
                 kernel.failFast());
+    }
+
+    /** Reads the user's tests, before a kernel is fetched, built or booted. */
+    UserTests tests(List<Path> files, boolean exhaustive) {
+        if (files.contains(Path.of("-")) && Path.of("-").equals(design.patch())) {
+            throw new BadInput("--patch: found -, expected a file when standard input holds the test");
+        }
+        return UserTests.read(files, exhaustive);
+    }
+
+    /** A question may be about a small part of a series, so it needs no coverage unless the user asks for it. */
+    void acceptAnyCoverage(Command command) {
+        if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
+            linux.acceptAnyCoverage();
+        }
     }
 
     DesignOptions design() {

@@ -127,17 +127,22 @@ public final class CexFiles {
 
     /** Every counterexample below a directory, in order; at least one. */
     public static List<Path> below(Path directory) {
+        return below(directory, Counterexamples.ENDING);
+    }
+
+    /** The same for the files with another ending. */
+    public static List<Path> below(Path directory, String ending) {
         if (!Files.isDirectory(directory)) {
             String found = Files.exists(directory) ? "a file" : "nothing";
             throw new BadInput(directory + ": found " + found + ", expected a directory of counterexamples");
         }
         try (Stream<Path> all = Files.walk(directory)) {
-            List<Path> files = all.filter(file -> file.toString().endsWith(Counterexamples.ENDING))
+            List<Path> files = all.filter(file -> file.toString().endsWith(ending))
                     .filter(Files::isRegularFile)
                     .sorted()
                     .toList();
             if (files.isEmpty()) {
-                throw new BadInput(directory + ": found no " + Counterexamples.ENDING + " file, expected at least one");
+                throw new BadInput(directory + ": found no " + ending + " file, expected at least one");
             }
             return files;
         } catch (IOException e) {

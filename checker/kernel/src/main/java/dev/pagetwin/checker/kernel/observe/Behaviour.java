@@ -91,6 +91,10 @@ public final class Behaviour {
         return seen;
     }
 
+    Map<Observable, String> values() {
+        return values;
+    }
+
     public List<PageState> pages() {
         return pages;
     }

@@ -25,6 +25,8 @@ import java.util.stream.Stream;
  * @param node from move_pages(2): a NUMA node or a negative errno
  */
 public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
+    static final PageState EMPTY = new PageState(0, 0, 0, 0, 0, 0, 0, 0);
+
     private static final int WORDS = 5;
 
     /** A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own. */
@@ -146,6 +148,18 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** Without its place in the LRU lists, which would multiply the states of a search. */
     public PageState abstracted() {
         return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
+    }
+
+    /** Each lasting bit and number by its own name, for an {@link Answer}. */
+    Map<String, String> facts() {
+        Map<String, String> facts = new LinkedHashMap<>();
+        Stream.of(PTE, PAGEMAP, LASTING)
+                .flatMap(word -> word.bits.stream())
+                .forEach(bit -> facts.put(bit.getKey(), has(bit.getKey()) ? Answer.YES : Answer.NO));
+        facts.put("resident", has("resident") ? Answer.YES : Answer.NO);
+        facts.put("mapcount", Long.toString(mapcount));
+        facts.put("node", node < 0 ? Answer.NOTHING : Long.toString(node));
+        return facts;
     }
 
     /** Each value by the name of its source. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.search;
 
+import dev.pagetwin.checker.kernel.observe.Answer;
 import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.state.Race;
@@ -32,6 +33,7 @@ public record JobResult(
         List<Schedule> schedules,
         List<ChangedRace> changedRaces,
         List<Replayed> replayed,
+        List<Answered> answers,
         List<Failed> failures,
         List<String> errors,
         BitSet coverage,
@@ -40,6 +42,7 @@ public record JobResult(
 
     public static JobResult empty() {
         return new JobResult(
+                new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
@@ -68,6 +71,13 @@ public record JobResult(
 
     /** The differences are those from the same schedule on the base. */
     public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}
+
+    /** Runs of a litmus test that have one outcome, with the first of them and the code that its calls ran. */
+    public record Answered(Program program, Answer answer, int count, Code code) {
+        public Answered plus(int more) {
+            return new Answered(program, answer, count + more, code);
+        }
+    }
 
     /** The failures of a FAIL are reported like all others. The code is all that it ran, if there is no patch. */
     public record Replayed(String name, Verdict verdict, String message, Code code) {}

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /** A paused program can go on with a race only if it has had one. */
-    private static final List<Call> FIRST_RACE =
+    public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
     /** Null if the executor cannot make the calls at once, or no process would be left. */

@@ -199,7 +199,7 @@ public final class Races implements Strategy {
             Trace.Completion one = trace.completion(race.first());
             Trace.Completion two = trace.completion(race.first() + 1);
             if (outcome.paused() && one != null && two != null && first != null) {
-                boolean overlap = one.start() < two.start() && two.start() < one.end();
+                boolean overlap = one.overlaps(two);
                 worker.count(Statistics.OVERLAPPED, overlap ? 1 : 0);
                 worker.count(Statistics.PREEMPTED_TWICE, twice && overlap && one.end() < two.end() ? 1 : 0);
                 int end = race.first() + race.calls().size() - 1;

@@ -1,10 +1,12 @@
 package dev.pagetwin.checker.kernel.text;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
@@ -13,6 +15,7 @@ import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntFunction;
 
 /** A kernel counterexample as plain text that fits in a mail. */
 public final class KernelCexText {
@@ -40,7 +43,10 @@ public final class KernelCexText {
         lines.addAll(wrap("      ", program.setup().toString()));
         int number = 1;
         for (Step step : program.steps()) {
-            lines.addAll(step.race() ? race(step, number, failure) : call(step.first(), number, failure, WIDTH));
+            lines.addAll(
+                    step.race()
+                            ? race(step, number, failure, List.of("", ""))
+                            : call(step.first(), number, failure, WIDTH));
             number += step.calls().size();
         }
         lines.add("");
@@ -70,15 +76,42 @@ public final class KernelCexText {
                         + (field == Check.Seen.RESULT ? Errno.text(value) : Check.name(field, value, ""));
     }
 
-    private static List<String> race(Step step, int number, Failure failure) {
+    /**
+     * The races of a failing program in two columns.
+     *
+     * @param places for the index of a preempted call, where it was last and where it goes on; either may be empty
+     */
+    public static List<String> races(Finding finding, IntFunction<List<String>> places) {
+        List<String> lines = new ArrayList<>();
+        int index = 0;
+        for (Step step : finding.program().steps()) {
+            if (step.race() && step.first().type() != CallType.SLEEP) {
+                lines.addAll(race(step, index + 1, finding.failure(), places.apply(index)));
+            }
+            index += step.calls().size();
+        }
+        return lines;
+    }
+
+    private static List<String> place(String verb, String place) {
+        return place.isEmpty()
+                ? List.of()
+                : Wrap.words("      ", verb + place, COLUMN).stream()
+                        .map(line -> columns(line, ""))
+                        .toList();
+    }
+
+    private static List<String> race(Step step, int number, Failure failure, List<String> places) {
         String rule = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
         List<String> lines = new ArrayList<>(List.of(rule, columns("      thread 1", "      thread 2"), rule));
         call(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
+        lines.addAll(place("preempted after ", places.get(0)));
         lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
         for (int i = 1; i < step.calls().size(); i++) {
             call(step.calls().get(i), number + i, failure, COLUMN)
                     .forEach(line -> lines.add(columns("      ...", line)));
         }
+        lines.addAll(place("goes on to ", places.get(1)));
         lines.add(rule);
         return lines;
     }

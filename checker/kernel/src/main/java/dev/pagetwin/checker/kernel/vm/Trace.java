@@ -49,7 +49,12 @@ public final class Trace {
      * @param start guest time in nanoseconds
      * @param injected whether {@code fail-nth} made something fail
      */
-    public record Completion(Observation seen, long start, long end, boolean injected) {}
+    public record Completion(Observation seen, long start, long end, boolean injected) {
+        /** Whether another call began during this one. */
+        public boolean overlaps(Completion later) {
+            return start < later.start && later.start < end;
+        }
+    }
 
     /**
      * What the CPUs did from the start of a call to its end.
@@ -204,13 +209,18 @@ public final class Trace {
         return ran;
     }
 
-    /** Adds the kernel instructions that ran since the last pause. */
-    public void addCoverageTo(BitSet ran) {
+    /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
+    public boolean addCoverageTo(BitSet ran) {
+        boolean added = false;
         for (Reached some : sincePause()) {
             for (long block : some.blocks()) {
-                ran.set(start(block), end(block));
+                if (ran.nextClearBit(start(block)) < end(block)) {
+                    ran.set(start(block), end(block));
+                    added = true;
+                }
             }
         }
+        return added;
     }
 
     private List<Reached> sincePause() {

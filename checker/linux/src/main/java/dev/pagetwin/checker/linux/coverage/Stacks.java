@@ -108,6 +108,27 @@ public final class Stacks {
         return places;
     }
 
+    /**
+     * Such as {@code mm/rmap.c:12 in try_to_unmap_one()}, for the first of some instructions that is in a C file of mm or
+     * of a file system. They are numbered as by {@link Trace#instruction}. Empty if there is none.
+     */
+    public String firstInMm(List<Integer> instructions) {
+        if (symbols.isEmpty()) {
+            readSymbols();
+        }
+        long text = symbols.getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
+        List<Long> addresses = instructions.stream()
+                .map(one -> text + (long) INSTRUCTION_BYTES * (one - Trace.instruction(text)))
+                .toList();
+        Map<Long, List<Source>> sources = addresses.isEmpty() ? Map.of() : sources(Set.copyOf(addresses));
+        return addresses.stream()
+                .flatMap(address -> sources.getOrDefault(address, List.of()).stream())
+                .filter(source -> source.place.matches("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c:\\d+"))
+                .map(source -> source.place + " in " + source.function + "()")
+                .findFirst()
+                .orElse("");
+    }
+
     /** B.cond, or CBZ, CBNZ, TBZ or TBNZ. */
     private static boolean isConditionalBranch(int instruction) {
         return (instruction & 0xff000010) == 0x54000000 || (instruction & 0x7c000000) == 0x34000000;

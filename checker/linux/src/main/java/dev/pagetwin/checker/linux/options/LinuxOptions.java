@@ -31,6 +31,11 @@ public final class LinuxOptions {
     @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
     private boolean noFunctionalChange;
 
+    /** Sets {@code --fail-under} to 0. */
+    public void acceptAnyCoverage() {
+        failUnder = 0;
+    }
+
     /** The message for kbuild's way to ask for clang, such as {@code LLVM=1}. */
     public static String noLlvm(String found) {
         return "found " + found + ", expected no LLVM: pagetwin builds kernels only with gcc and GNU binutils";

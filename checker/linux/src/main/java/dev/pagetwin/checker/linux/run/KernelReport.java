@@ -49,9 +49,26 @@ record KernelReport(KernelResult result, String passed) {
         return rendered(lines);
     }
 
+    /** For {@code run}, which lists every test and keeps the rest short. */
+    RunResult brief() {
+        List<Note> notes = result.notes().stream().filter(Note::brief).toList();
+        return new KernelReport(
+                        new KernelResult(
+                                result.tests(),
+                                result.changes(),
+                                result.caveats(),
+                                result.coverage(),
+                                null,
+                                notes,
+                                result.counters()),
+                        passed)
+                .listed();
+    }
+
     /** For a command that lists every test, and writes no report file. */
     RunResult listed() {
-        return rendered(lines(false, List.of()));
+        List<String> lines = lines(false, List.of());
+        return rendered(lines.subList(row(Topic.OUTPUT, false).size(), lines.size()));
     }
 
     private RunResult rendered(List<String> lines) {
@@ -145,6 +162,9 @@ record KernelReport(KernelResult result, String passed) {
                 .map(Note::text)
                 .distinct()
                 .toList();
+        if (topic == Topic.OUTPUT) {
+            return texts.stream().flatMap(String::lines).toList();
+        }
         if (topic == Topic.FILE) {
             return texts.stream().map(Output::oneLine).toList();
         }

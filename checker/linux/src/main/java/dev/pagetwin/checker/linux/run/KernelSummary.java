@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
@@ -15,6 +16,7 @@ import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.run.KernelResult.Note;
+import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
@@ -154,7 +156,22 @@ final class KernelSummary {
 
     /** The verdict's line names it, whatever the verdict. */
     void caveat(String text) {
-        caveats.add(text);
+        if (!caveats.contains(text)) {
+            caveats.add(text);
+        }
+    }
+
+    /** Adds the checks of runs outside a search. */
+    void counted(Statistics counts) {
+        searches.add(counts);
+    }
+
+    /** Adds a test of the user's, whose details every command shows. */
+    void show(TestResult test) {
+        add(test);
+        if (test.verdict() == Verdict.PASS || test.verdict() == Verdict.SKIP) {
+            line(Topic.OUTPUT, String.join("\n", RunReport.lines(test, Colours.PLAIN)) + "\n\n");
+        }
     }
 
     void add(TestResult test) {

@@ -43,8 +43,14 @@ public record KernelTarget(
     }
 
     @Override
-    public RunResult check(RunContext context) {
-        return run(context, run -> new KernelSearch(run).check(null), "").written(context, verbose);
+    public RunResult check(UserTests tests, RunContext context) {
+        return run(context, run -> tests.before(run, null, () -> new KernelSearch(run).check(null)), "")
+                .written(context, verbose);
+    }
+
+    @Override
+    public RunResult run(UserTests tests, RunContext context) {
+        return run(context, run -> tests.run(run, null, 1), UserTests.PASSED).brief();
     }
 
     @Override

@@ -188,9 +188,22 @@ final class LinuxRun implements AutoCloseable {
         return values.in(kernels.vm(build));
     }
 
-    KernelReport check() {
+    KernelReport run(UserTests tests) {
         if (series.patches().isEmpty()) {
-            return alone(run -> new KernelSearch(run).check(tree(null, ran -> false)));
+            return alone(run -> tests.run(run, built(null), 1), UserTests.PASSED);
+        }
+        PatchCoverage coverage = coverage();
+        return compare(Mode.REPLAY, tested(coverage), bootBase(), coverage, run -> tests.run(run, built(coverage), 1));
+    }
+
+    private UserTests.Built built(@Nullable PatchCoverage coverage) {
+        return new UserTests.Built(stacks, coverage, request.noFunctionalChange());
+    }
+
+    KernelReport check(UserTests tests) {
+        if (series.patches().isEmpty()) {
+            return alone(run ->
+                    tests.before(run, built(null), () -> new KernelSearch(run).check(tree(null, ran -> false))));
         }
         PatchCoverage coverage = coverage();
         CoverageReport unrun = coverage.lines(new BitSet());
@@ -199,6 +212,9 @@ final class LinuxRun implements AutoCloseable {
                         && !unrun.optimisedAway()
                         && coverage.changedCode().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
+            if (!tests.isEmpty()) {
+                return run(tests);
+            }
             summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
@@ -211,7 +227,7 @@ final class LinuxRun implements AutoCloseable {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            new KernelSearch(run).check(tree(base, incomplete(coverage)));
+            tests.before(run, built(coverage), () -> new KernelSearch(run).check(tree(base, incomplete(coverage))));
         });
     }
 
@@ -408,9 +424,13 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private KernelReport alone(Consumer<KernelRun> command) {
+        return alone(command, "");
+    }
+
+    private KernelReport alone(Consumer<KernelRun> command, String passed) {
         writeLcov(CoverageReport.EMPTY);
         KernelRun.run(kernel(vm(patched), null), context, summary, command);
-        return summary.report(summary.tests().stream().map(this::withLines).toList(), context, "");
+        return summary.report(summary.tests().stream().map(this::withLines).toList(), context, passed);
     }
 
     private KernelReport compare(
@@ -586,7 +606,10 @@ final class LinuxRun implements AutoCloseable {
                 boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
                 TestResult told =
                         atBoot ? new PatchReport(series, context).explainBoot(test, blameAtBoot(test, base)) : test;
-                tests.add(told.isNewFailure() ? PatchReport.atLine(told, "Divergence", report, any -> true) : told);
+                tests.add(
+                        told.isNewFailure() && (told.location() == null || told.counterexample() != null)
+                                ? PatchReport.atLine(told, "Divergence", report, any -> true)
+                                : told);
             }
         }
         if (tests.stream().allMatch(test -> test.verdict() == Verdict.SKIP)) {

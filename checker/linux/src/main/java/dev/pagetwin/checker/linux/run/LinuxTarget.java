@@ -47,8 +47,13 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     @Override
-    public RunResult check(RunContext context) {
-        return run(context, run -> run.check().written(context, request.verbose()));
+    public RunResult check(UserTests tests, RunContext context) {
+        return run(context, run -> run.check(tests).written(context, request.verbose()));
+    }
+
+    @Override
+    public RunResult run(UserTests tests, RunContext context) {
+        return run(context, run -> run.run(tests).brief());
     }
 
     @Override

@@ -4,6 +4,8 @@ import dev.pagetwin.checker.target.Output;
 
 /** The rows of a report, in their order: what is wrong, what was not tested, and then what was. */
 enum Topic {
+    /** The user's own tests, as they are. */
+    OUTPUT,
     BASE,
     BROKEN,
     WARNING,

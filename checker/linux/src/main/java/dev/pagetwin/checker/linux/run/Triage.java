@@ -33,7 +33,7 @@ final class Triage implements Scheduler.Listener {
     private final InterimFiles files;
     private final Bugs bugs;
     private final Extension extension = new Extension();
-    private final Map<Finding, Strategy.Name> foundBy = new HashMap<>();
+    private final Map<Finding, String> foundBy = new HashMap<>();
     private final Map<String, Finding> ofBase = new LinkedHashMap<>();
     private LongSupplier reused = () -> 0;
     private long lastReused;
@@ -64,23 +64,40 @@ final class Triage implements Scheduler.Listener {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", 0, 0);
             Comparison comparison = endedEarly() ? null : Comparison.of(corpus, context.stop());
-            Stream.ofNullable(comparison).forEach(found -> judge(Strategy.Name.BREADTH_FIRST, found.failures()));
+            Stream.ofNullable(comparison)
+                    .forEach(found -> judge(Strategy.Name.BREADTH_FIRST.toString(), found.failures()));
             whole = true;
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
         } finally {
-            bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
-            files.end(whole).forEach(run.summary()::unshrunk);
+            report(whole);
         }
+    }
+
+    /** Reports all bugs. Unless the work was {@code whole}, the files of unshrunk failures stay. */
+    void report(boolean whole) {
+        bugs.all().forEach(bug -> run.report(bug, String.valueOf(foundBy.get(bug.finding()))));
+        files.end(whole).forEach(run.summary()::unshrunk);
+    }
+
+    /** The first that fails the run, or null. */
+    @Nullable
+    Bug newBug() {
+        return bugs.all().stream()
+                .filter(bug -> bug.isNew()
+                        && !context.baseline().accepts(bug.signature().toString()))
+                .findFirst()
+                .orElse(null);
     }
 
     @Override
     public long take(Strategy.Name strategy, JobResult result) {
         extension.add(result);
-        return judge(strategy, result.failures());
+        return judge(strategy.toString(), result.failures());
     }
 
-    private long judge(Strategy.Name strategy, List<JobResult.Failed> failures) {
+    /** Returns the steps that this has cost. */
+    long judge(String strategy, List<JobResult.Failed> failures) {
         long before = run.cost();
         for (JobResult.Failed failure : failures) {
             if (failure.ours().isEmpty()) {
@@ -88,9 +105,7 @@ final class Triage implements Scheduler.Listener {
             } else if (!endedEarly() && !isRepeat(failure)) {
                 bugs.add(failure.earlier(), failure.program(), failure.ours());
                 bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
-                failed = bugs.all().stream()
-                        .anyMatch(bug -> bug.isNew()
-                                && !context.baseline().accepts(bug.signature().toString()));
+                failed = newBug() != null;
             }
         }
         run.releaseVms();

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.options.Command;
+import dev.pagetwin.checker.options.Converters;
+import dev.pagetwin.checker.options.Reports;
+import dev.pagetwin.checker.run.RandomCheck;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Budget;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pagetwin run}. */
+@CommandLine.Command(
+        name = "run",
+        header = "Run your own litmus tests and programs on a kernel.",
+        description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
+                + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
+                + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
+                + "--fail-under is 0 unless you give it.",
+        footer = {
+            "",
+            "Examples:",
+            "  pagetwin run --kernel 6.12 mremap.litmus",
+            "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus"
+        })
+final class RunCommand extends Command {
+    @Parameters(
+            paramLabel = "FILE|DIR",
+            arity = "1..*",
+            description = "Tests, directories of .litmus files, or - for standard input.")
+    private List<Path> files = new ArrayList<>();
+
+    @Option(
+            names = "--exhaustive",
+            description =
+                    "With delay=*: preempt at every instruction. Default: at every shared access, and a sample of the rest.")
+    private boolean exhaustive;
+
+    @Option(
+            names = "--threads",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Guests at a time. Default: one per CPU.")
+    private @Nullable Integer threads;
+
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "Directory for new counterexamples. Default: the current one.")
+    private Path out = Path.of("");
+
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    @Override
+    public Integer call() {
+        UserTests tests = target.tests(files, exhaustive);
+        if (!target.wholeKernel()) {
+            throw new BadInput("run: found no kernel, expected --kernel, or --linux without --source");
+        }
+        target.validate(this);
+        target.acceptAnyCoverage(this);
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                0,
+                threads,
+                out,
+                context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
+                        .run(tests, context));
+    }
+
+    @Override
+    protected boolean listsEveryTest() {
+        return true;
+    }
+}

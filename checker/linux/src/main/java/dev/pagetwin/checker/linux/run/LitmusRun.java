@@ -1,0 +1,268 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.campaign.Campaign;
+import dev.pagetwin.checker.kernel.litmus.Litmus;
+import dev.pagetwin.checker.kernel.litmus.OutcomeTable;
+import dev.pagetwin.checker.kernel.litmus.PreemptionPoints;
+import dev.pagetwin.checker.kernel.litmus.Sweep;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.Engine;
+import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.Kernels;
+import dev.pagetwin.checker.kernel.search.Patch;
+import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.text.KernelCexText;
+import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.text.Wrap;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** One litmus test: it connects the sweeps of both kernels to an engine, the judge and the report. */
+final class LitmusRun {
+    /** How many accesses on either side of a switch are looked at for one in mm's own code. */
+    private static final int ACCESSES_NEAR = 400;
+
+    private final KernelRun run;
+    private final UserTests.@Nullable Built built;
+    private final Litmus test;
+    private final Triage triage;
+    private final List<String> skipped;
+
+    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Litmus whole) {
+        Capabilities kernel = run.features();
+        Map<String, Long> reasons = new TreeMap<>();
+        List<Litmus.Case> cases = new ArrayList<>();
+        for (Litmus.Case one : whole.cases()) {
+            Feature missing = kernel.lacks(one.program());
+            if (missing == null && kernel.fitsDisk(one.program().setup())) {
+                cases.add(one);
+            } else {
+                reasons.merge(
+                        missing == null
+                                ? "the file is too large for the guest's disk"
+                                : "needs " + missing + ": " + kernel.missing().get(missing),
+                        1L,
+                        Long::sum);
+            }
+        }
+        this.run = run;
+        this.built = built;
+        this.test = new Litmus(whole.name(), whole.question(), whole.labels(), whole.calls(), cases, whole.claims());
+        this.triage = new Triage(run, true, ran -> false);
+        this.skipped = reasons.entrySet().stream()
+                .map(some -> Phrases.count(some.getValue(), "case") + " skipped: " + some.getKey())
+                .toList();
+    }
+
+    /** Only the failures of the kernel under test go to the judge, which asks the base itself. */
+    private final class Watcher implements Sweep.Listener {
+        private final boolean ofBase;
+
+        Watcher(boolean ofBase) {
+            this.ofBase = ofBase;
+        }
+
+        @Override
+        public void take(JobResult result) {
+            if (ofBase) {
+                result.failures()
+                        .forEach(failed -> triage.failsOnBase(
+                                new Finding(failed.program(), failed.ours().get(0))));
+            } else {
+                triage.judge(test.name(), result.failures());
+            }
+        }
+
+        @Override
+        public void at(String what, long done, long all) {
+            run.context()
+                    .progress()
+                    .at(Path.of(test.name()).getFileName() + (ofBase ? " on the base, " : ", ") + what, done, all);
+        }
+
+        @Override
+        public boolean requested() {
+            return triage.endedEarly();
+        }
+    }
+
+    void run(boolean exhaustive, double share) {
+        if (!skipped.isEmpty()) {
+            run.summary().caveat("some cases were skipped");
+        }
+        if (test.cases().isEmpty()) {
+            run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", skipped)));
+            return;
+        }
+        OutcomeTable table = null;
+        try {
+            table = sweep(exhaustive, share);
+            report(table);
+        } finally {
+            triage.report(table != null);
+        }
+        run.findFixed(triage.ofBase());
+    }
+
+    private OutcomeTable sweep(boolean exhaustive, double share) {
+        Runner base = run.base();
+        VmConfig baseVm = run.target().base();
+        try (Engine ours = engine(run.target().vm(), run.runner(), baseVm, base)) {
+            Sweep tested = new Sweep(run.runner(), run.features(), ours, new Watcher(false), true);
+            OverallProgress.stage(run.context(), base == null ? share : share / 2);
+            tested.run(test.cases(), exhaustive);
+            if (base == null || baseVm == null || triage.endedEarly()) {
+                return new OutcomeTable(test, tested, null);
+            }
+            try (Engine theirs = engine(baseVm, base, null, null)) {
+                Sweep unpatched = new Sweep(base, run.features(), theirs, new Watcher(true), false);
+                OverallProgress.stage(run.context(), share / (2 - share));
+                unpatched.run(test.cases(), exhaustive);
+                if (!exhaustive) {
+                    unpatched.lookFor(tested);
+                    tested.lookFor(unpatched);
+                }
+                base.coverage().or(unpatched.coverage());
+                return new OutcomeTable(test, tested, unpatched);
+            }
+        }
+    }
+
+    private Engine engine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
+        run.releaseVms();
+        return run.target()
+                .search()
+                .engine(
+                        new Campaign(vm, baseVm, run.features(), Patch.NONE),
+                        new Kernels(run.features(), Patch.NONE, runner.image(), base == null ? null : base.image()),
+                        run.context());
+    }
+
+    private void report(OutcomeTable table) {
+        Sweep tested = table.tested();
+        run.runner().coverage().or(tested.coverage());
+        run.summary().counted(tested.statistics());
+        Stream.ofNullable(table.base()).forEach(base -> base.samples().forEach(run::sample));
+        List<String> lines = new ArrayList<>(
+                test.question().isEmpty() ? List.of() : Wrap.words("  ", Output.oneLine(test.question())));
+        lines.addAll(table.lines());
+        extent(table).forEach(text -> lines.addAll(Wrap.words("  - ", text)));
+        List<TestResult> claims = table.brokenClaims();
+        Bug bug = triage.newBug();
+        if (bug != null && !run.failures().of(bug).withheld(bug.finding())) {
+            lines.addAll(KernelCexText.races(
+                    bug.finding(), index -> switchIn(bug.finding().program(), index)));
+        }
+        run.summary().show(result(table, bug, claims).withDetail(String.join("\n", lines)));
+        claims.stream().filter(claim -> bug == null || claim.isNewFailure()).forEach(run.summary()::add);
+        boolean strict = built != null && built.strict();
+        String change = table.change();
+        if (table.uncompared() < test.cases().size()) {
+            run.summary()
+                    .compared(
+                            change.isEmpty()
+                                    ? List.of()
+                                    : List.of(TestResult.of(
+                                                    "behaviour of " + test.name(),
+                                                    strict ? Verdict.FAIL : Verdict.PASS,
+                                                    test.name() + ": " + change)
+                                            .withSignature("behaviour change in "
+                                                    + Path.of(test.name()).getFileName())),
+                            strict);
+        }
+    }
+
+    /** A FAIL has the signature of its cause, which has a result of its own. So they count as one failure. */
+    private TestResult result(OutcomeTable table, @Nullable Bug bug, List<TestResult> claims) {
+        if (bug != null) {
+            return TestResult.of(
+                            test.name(), Verdict.FAIL, bug.finding().failure().title())
+                    .withSignature(run.failures().replayed(test.name(), bug).signature());
+        }
+        String extent = Phrases.count(table.examples().size(), "outcome") + " in "
+                + Phrases.count(table.tested().runs(), "run") + " of "
+                + Phrases.count(test.cases().size(), "case");
+        for (TestResult claim : claims) {
+            if (claim.isNewFailure()) {
+                return TestResult.of(test.name(), Verdict.FAIL, extent + "; a claim does not hold")
+                        .withSignature(claim.signature());
+            }
+        }
+        if (triage.endedEarly() || table.unanswered() > 0) {
+            return TestResult.of(
+                    test.name(),
+                    Verdict.INCONCLUSIVE,
+                    triage.endedEarly()
+                            ? "interrupted"
+                            : "no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test.name());
+        }
+        int held = test.claims().size() - claims.size();
+        return TestResult.of(
+                test.name(),
+                Verdict.PASS,
+                extent + (held == 0 ? "" : "; " + Phrases.count(held, "claim") + (held == 1 ? " holds" : " hold")));
+    }
+
+    /** A wrong question passes, so this says what the runs have reached. */
+    private List<String> extent(OutcomeTable table) {
+        Statistics counts = table.tested().statistics();
+        List<String> lines = new ArrayList<>(table.tested().extent());
+        lines.addAll(skipped);
+        if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0) {
+            run.summary().caveat("the calls of a race never overlapped");
+        }
+        if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
+            run.summary().caveat("some runs were unchecked");
+        }
+        Sweep base = table.base();
+        if (base != null && table.uncompared() > 0) {
+            base.withoutOutcome().forEach(text -> lines.add("on the base, " + text));
+            lines.add(Phrases.count(table.uncompared(), "case")
+                    + " not compared with the base: a run has no outcome, or a delay or fail-nth is fixed");
+            run.summary().caveat("some cases were not compared");
+        }
+        PatchCoverage coverage = built == null ? null : built.coverage();
+        if (coverage != null && !triage.endedEarly()) {
+            String ran = coverage.lines(table.tested().ranByCalls()).functionsThatRan();
+            lines.add(ran.isEmpty() ? "the calls ran no changed line" : "the calls ran " + ran);
+        }
+        return lines;
+    }
+
+    /** The source lines between which the first call of a race is preempted. */
+    private List<String> switchIn(Program program, int index) {
+        UserTests.Built known = built;
+        PreemptionPoints points = known == null ? null : PreemptionPoints.of(run.runner(), program, index);
+        int delay = program.calls().get(index).get(Arg.DELAY);
+        if (known == null
+                || points == null
+                || !points.complete() && points.accesses().higherKey(delay) == null) {
+            return List.of("", "");
+        }
+        List<Integer> before = new ArrayList<>();
+        List<Integer> after = new ArrayList<>();
+        points.accesses().forEach((time, instructions) -> (time <= delay ? before : after).addAll(instructions));
+        Collections.reverse(before);
+        return Stream.of(before, after)
+                .map(some -> known.stacks()
+                        .firstInMm(some.stream().distinct().limit(ACCESSES_NEAR).toList()))
+                .toList();
+    }
+}

@@ -1,0 +1,90 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.litmus.Litmus;
+import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.run.CexFiles;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.text.Phrases;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The files of {@code run} and of {@code check --run}.
+ *
+ * @param exhaustive whether {@code delay=*} preempts at every instruction
+ */
+public record UserTests(List<Litmus> litmus, boolean exhaustive) {
+    public static final UserTests NONE = new UserTests(List.of(), false);
+
+    /** What a PASS of {@code run} says. */
+    static final String PASSED = "no new failure";
+
+    /**
+     * What {@code --linux} knows about its kernel.
+     *
+     * @param coverage null without a series
+     * @param strict whether a behaviour change is a failure
+     */
+    record Built(Stacks stacks, @Nullable PatchCoverage coverage, boolean strict) {}
+
+    /**
+     * Reads files, directories of litmus tests, or standard input for {@code -}.
+     *
+     * @throws BadInput at the first mistake
+     */
+    public static UserTests read(List<Path> arguments, boolean exhaustive) {
+        List<Litmus> litmus = arguments.stream()
+                .map(CexFiles::named)
+                .flatMap(path ->
+                        Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING).stream() : Stream.of(path))
+                .distinct()
+                .map(UserTests::litmus)
+                .toList();
+        if (exhaustive && litmus.stream().flatMap(test -> test.cases().stream()).allMatch(one -> one.preempted() < 0)) {
+            throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
+        }
+        return new UserTests(litmus, exhaustive);
+    }
+
+    private static Litmus litmus(Path file) {
+        if (!Files.exists(file) && !file.toString().equals("-")) {
+            throw new BadInput(file + ": found no such file, expected a test");
+        }
+        CexFiles.Input input = CexFiles.input(file);
+        if (input.bytes().length > Counterexamples.MAX_BYTES) {
+            throw new BadInput(input.name() + ": found more than " + Phrases.count(Counterexamples.MAX_BYTES, "byte")
+                    + ", expected a litmus test");
+        }
+        return Litmus.parse(input.name(), new String(input.bytes(), StandardCharsets.UTF_8));
+    }
+
+    boolean isEmpty() {
+        return litmus.isEmpty();
+    }
+
+    /** {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
+    void run(KernelRun run, @Nullable Built built, double share) {
+        for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
+            new LitmusRun(run, built, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
+        }
+    }
+
+    /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */
+    void before(KernelRun run, @Nullable Built built, Runnable search) {
+        run(run, built, 0.2);
+        if (run.target().failFast()
+                && run.summary().tests().stream()
+                        .anyMatch(test ->
+                                test.isNewFailure() && !run.context().baseline().accepts(test.signature()))) {
+            run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
+        } else {
+            search.run();
+        }
+    }
+}
