@@ -112,7 +112,7 @@ public final class Main {
             return thrown(root, command.getErr(), e);
         }
         bad.lines().forEach(text -> command.getErr().println("pagetwin: " + Output.oneLine(text)));
-        if (root.trace()) {
+        if (root.stackTrace()) {
             e.printStackTrace(command.getErr());
         }
         return ExitCode.BAD_INPUT;
@@ -137,9 +137,9 @@ public final class Main {
 
     private static int internal(Pagetwin root, PrintWriter err, Throwable e) {
         String what = e.getClass().getSimpleName() + (e.getMessage() == null ? "" : ": " + e.getMessage());
-        String how = root.trace() ? "the trace follows" : "run it again with --trace to see where";
+        String how = root.stackTrace() ? "the trace follows" : "run it again with --stack-trace to see where";
         err.println("pagetwin: internal error, " + Output.oneLine(what) + "; " + how);
-        if (root.trace()) {
+        if (root.stackTrace()) {
             e.printStackTrace(err);
         }
         return ExitCode.INTERNAL;

@@ -198,7 +198,7 @@ class BadInputTest {
 
     @Test
     void traceIsThereForWhoAsks() {
-        assertThat(Ran.of("help", "nope", "--trace").err()).contains("at dev.pagetwin.checker.cli.HelpCommand");
+        assertThat(Ran.of("help", "nope", "--stack-trace").err()).contains("at dev.pagetwin.checker.cli.HelpCommand");
     }
 
     @Test

@@ -26,7 +26,7 @@ class OptionGroupsTest {
         assertThat(under("Design and model", help)).startsWith("--design", "--classpath");
         assertThat(under("General", help))
                 .as("a new option needs a place in OptionGroups")
-                .containsExactlyInAnyOrder("--help", "--version", "--trace", "--quiet", "--progress");
+                .containsExactlyInAnyOrder("--help", "--version", "--stack-trace", "--quiet", "--progress");
         assertThat(help).as("an empty group").doesNotContain(":\n\n");
         assertThat(Ran.of("help", command).out()).isEqualTo(help);
     }

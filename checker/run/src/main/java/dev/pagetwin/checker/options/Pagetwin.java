@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:PASS", "1:FAIL", "2:bad input or unwritable output", "3:INCONCLUSIVE", "70:internal error"})
 public final class Pagetwin implements Callable<Integer> {
-    @Option(names = "--trace", scope = ScopeType.INHERIT, description = "Print a stack trace on error.")
-    private boolean trace;
+    @Option(names = "--stack-trace", scope = ScopeType.INHERIT, description = "Print a stack trace on error.")
+    private boolean stackTrace;
 
     @Option(names = "--quiet", scope = ScopeType.INHERIT, description = "Print only the result.")
     private boolean quiet;
@@ -77,8 +77,8 @@ public final class Pagetwin implements Callable<Integer> {
         return unwritten;
     }
 
-    public boolean trace() {
-        return trace;
+    public boolean stackTrace() {
+        return stackTrace;
     }
 
     public boolean quiet() {
