@@ -27,8 +27,8 @@ static register_reader *shortcut;
 static void find_registers(void)
 {
 	static const char *const names[] = {
-		"pc",        "sp",      "cpsr",      "SPSR_EL1", "TTBR0_EL1",
-		"TTBR1_EL1", "TCR_EL1", "TPIDR_EL1", "SP_EL0",   "ID_AA64MMFR2_EL1"
+		"pc",      "sp",        "cpsr",   "SPSR_EL1",         "TTBR0_EL1", "TTBR1_EL1",
+		"TCR_EL1", "TPIDR_EL1", "SP_EL0", "ID_AA64MMFR2_EL1", "TPIDR_EL0"
 	};
 	struct array *all = qemu_plugin_get_registers();
 	u64 found = 0;

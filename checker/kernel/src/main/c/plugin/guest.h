@@ -18,6 +18,7 @@ enum {
 	TPIDR,
 	SP_EL0,
 	MMFR2,
+	TPIDR_EL0,
 	REGISTERS
 };
 enum {

@@ -3,7 +3,7 @@
  * A QEMU plugin that connects the executor to the host through QEMU's stdin and stdout. The guest's
  * clock stands still while the plugin waits, so a run does not depend on the host's speed. The
  * plugin also watches page tables, counts instructions, and records which kernel code ran. It knows
- * the arm64 architecture, and only state.c knows Linux's structures.
+ * the arm64 architecture, and only state.c and hooks.c know Linux's structures.
  */
 #define _GNU_SOURCE
 #include <link.h>
@@ -20,6 +20,7 @@
 #include "fastpath.h"
 #include "footprint.h"
 #include "guest.h"
+#include "hooks.h"
 #include "host.h"
 #include "monitor.h"
 #include "qemu.h"
@@ -164,6 +165,7 @@ static void finish_request(int type, const void *payload, int size)
 	work = 0;
 	begun_call = NO_CALL;
 	state_forget();
+	hooks_clear();
 	emit(type, 0, payload, size);
 	fflush(stdout);
 	/* The console is on stderr. This tells the host that it has seen all that the request
@@ -175,6 +177,10 @@ static void finish_request(int type, const void *payload, int size)
 static void next_request(unsigned int cpu, void *host_pc)
 {
 	receive(&request, sizeof(request));
+	if (request.type == REQUEST_HOOKS) {
+		hooks_receive(request.argument);
+		receive(&request, sizeof(request));
+	}
 	receive(calls, request.calls * sizeof(*calls));
 	repeating = request.type == REQUEST_SAVE || request.type == REQUEST_RESTORE;
 	if (repeating)
@@ -218,6 +224,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			state_before_call(message->index, tables, &message->range);
 		footprint_emit(begun_call);
 		begun_call = message->index;
+		hooks_begin_call(begun_call);
 		cost_before = cost;
 		cost_before.instructions = work;
 		if (!request.profile)
@@ -238,6 +245,7 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			emit(message->type, message->index, message->text, message->size);
 		if (message->type == MESSAGE_RESULT) {
 			footprint_emit(begun_call);
+			hooks_end_call(message->index);
 			emit_cost(message->index);
 			emit_coverage(message->index);
 			monitor_emit(message->index);
@@ -402,6 +410,9 @@ static void on_first_run(unsigned int cpu, void *data)
 {
 	u32 number = (struct block *)data - blocks;
 
+	/* A block with a hook stays new, so that each run of it comes here. */
+	if (blocks[number].count < BRANCH_NOT_TAKEN && hooks_run(cpu, blocks[number].first))
+		return;
 	counters->ran[number] = 1;
 	reached[reached_count++] = number;
 }
@@ -443,7 +454,7 @@ static void instrument_inline(void *block, struct block *record, u64 count, int 
 		                                          IF_GREATER, COUNTER(instructions),
 		                                          STALL_INSTRUCTIONS, NULL);
 	if (record)
-		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_first_run, NO_REGISTERS,
+		qemu_plugin_register_vcpu_tb_exec_cond_cb(block, on_first_run, READS_REGISTERS,
 		                                          IF_EQUAL, COUNTER(ran[record - blocks]),
 		                                          0, record);
 	if (point)

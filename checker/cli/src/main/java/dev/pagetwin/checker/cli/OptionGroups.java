@@ -18,6 +18,7 @@ final class OptionGroups {
             new Group("Kernel image", "--kernel --modules"),
             new Group("Guest, with --linux or --kernel", "--append --set --run --state --strategy --fail-fast"),
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
+            new Group("Debugging, with --linux or --kernel", "--trace --gdb --before --debug-info"),
             new Group("C source", "--source"),
             new Group(
                     "Design and model", "--design --classpath --preset --bug --spec-only --symmetry --memory --races"),

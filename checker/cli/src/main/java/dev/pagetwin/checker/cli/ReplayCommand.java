@@ -1,15 +1,19 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.RandomCheck;
+import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Budget;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code pagetwin replay}. */
@@ -29,6 +33,23 @@ final class ReplayCommand extends Command {
                     "Files, mails that " + "have one in them, directories, names of bugs, or - for standard input.")
     private List<Path> files = new ArrayList<>();
 
+    @Option(names = "--trace", description = DebugRequest.TRACE)
+    private boolean trace;
+
+    @Option(names = "--gdb", description = "Stop before the failing call, and print the command that attaches gdb.")
+    private boolean gdb;
+
+    @Option(names = "--before", paramLabel = "CALL", description = "With --gdb: stop before the call of this number.")
+    private @Nullable Integer before;
+
+    @Option(
+            names = "--debug-info",
+            paramLabel = "PATH",
+            split = ",",
+            description =
+                    "With --gdb: the C files or directories of the tree that get types and variables (default: the files that --trace shows).")
+    private List<Path> debugInfo = new ArrayList<>();
+
     @Mixin
     private TargetOptions target = new TargetOptions();
 
@@ -42,14 +63,41 @@ final class ReplayCommand extends Command {
         if (all.size() == 1) {
             target.checkInput(all.get(0));
         }
+        DebugRequest debug = debugRequest(all.size());
         return reports.run(
                 this,
                 Budget.DEFAULT,
                 0,
                 null,
                 null,
-                context -> target.open(this, context, RandomCheck.Settings.DEFAULT, null)
-                        .replay(all, context));
+                context -> target.wholeKernel()
+                        ? target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
+                                .replay(all, debug, context)
+                        : target.open(this, context, RandomCheck.Settings.DEFAULT, null)
+                                .replay(all, context));
+    }
+
+    private DebugRequest debugRequest(int inputs) {
+        if (!target.wholeKernel()) {
+            reject("unless a kernel is booted", "--trace", "--gdb");
+        }
+        if (!gdb) {
+            reject("without --gdb", "--before", "--debug-info");
+            return new DebugRequest(trace, null);
+        }
+        if (inputs != 1) {
+            throw new BadInput("--gdb: found " + inputs + " counterexamples, expected one");
+        }
+        if (target.design().tree() == null) {
+            reject("unless --linux builds a kernel", "--debug-info");
+        }
+        return new DebugRequest(
+                trace,
+                new DebugRequest.Gdb(
+                        before, debugInfo.stream().map(Path::normalize).toList(), line -> {
+                            err().println(line);
+                            err().flush();
+                        }));
     }
 
     @Override

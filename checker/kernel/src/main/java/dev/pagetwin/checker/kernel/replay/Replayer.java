@@ -8,6 +8,8 @@ import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.translate.StepReplay;
+import dev.pagetwin.checker.kernel.translate.Translator;
+import dev.pagetwin.checker.kernel.translate.Untranslatable;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Regressions;
 import dev.pagetwin.checker.kernel.triage.Timing;
@@ -73,6 +75,17 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
                 ? ""
                 : "; tried " + Phrases.count(replay.variants(), "other value") + " of delay or fail-nth";
         return failures.isEmpty() ? passed(cex, replay.exact(), varied) : new Result(Verdict.FAIL, "", failures);
+    }
+
+    /** The programs that an input stands for. Its replay must not be a SKIP. */
+    public List<Program> programs(KernelInput input) {
+        try {
+            return input instanceof KernelInput.Steps steps
+                    ? List.of(Translator.translate(steps.cex(), kernel))
+                    : ((KernelInput.Calls) input).cex().finding().programs();
+        } catch (Untranslatable e) {
+            throw new IllegalArgumentException(input.name() + " is a SKIP", e);
+        }
     }
 
     private Result passed(KernelCex cex, Outcome outcome, String varied) {

@@ -55,7 +55,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return finding.programs().stream().flatMap(one -> listing(one).stream()).toList();
     }
 
-    private static List<String> listing(Program program) {
+    /** The setup, and a numbered line for each call. */
+    public static List<String> listing(Program program) {
         List<String> lines = new ArrayList<>(List.of("     " + program.setup()));
         program.calls().forEach(call -> lines.add(String.format(Locale.ROOT, "%3d  %s", lines.size(), call)));
         return lines;

@@ -48,6 +48,7 @@ final class Guest implements AutoCloseable {
     private final Console console;
     private final Trace boot = new Trace();
     private @Nullable String lacking;
+    private Runnable awaitsGdb = () -> {};
     private int pageSize;
     private boolean stopped;
     private boolean closed;
@@ -114,6 +115,12 @@ final class Guest implements AutoCloseable {
         send(request);
     }
 
+    /** For the next exchange. */
+    void install(Hooks hooks) {
+        awaitsGdb = hooks.stopped();
+        send(Protocol.hooks(hooks));
+    }
+
     /** Does not wait. If QEMU has ended, the next exchange says why. */
     void send(byte[] request) {
         if (!alive()) {
@@ -138,7 +145,7 @@ final class Guest implements AutoCloseable {
             }
         });
         try {
-            receive(trace);
+            receive(trace, answered);
         } catch (IOException e) {
             throw ended(answered, limit);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
@@ -150,7 +157,7 @@ final class Guest implements AutoCloseable {
         return trace;
     }
 
-    private void receive(Trace trace) throws IOException {
+    private void receive(Trace trace, CompletableFuture<Boolean> answered) throws IOException {
         Protocol.Message type;
         do {
             ByteBuffer header = next(3 * Integer.BYTES);
@@ -161,6 +168,11 @@ final class Guest implements AutoCloseable {
                 case READY -> pageSize = payload.getInt();
                 case LACKING ->
                     lacking = StandardCharsets.US_ASCII.decode(payload).toString();
+                case STOPPED -> {
+                    // A user may take any time.
+                    answered.complete(true);
+                    awaitsGdb.run();
+                }
                 default -> trace.add(type, call, payload);
             }
             stopped = type == Protocol.Message.STALL || type == Protocol.Message.RESET;

@@ -113,7 +113,9 @@ public final class Protocol {
         /** The argument is a {@link Snapshot}. There is no answer. */
         SAVE,
         /** As for {@link #SAVE}. It is the only request that may follow a panic or a stall. */
-        RESTORE
+        RESTORE,
+        /** {@link Hooks} for the next request. Their number follows, and the instruction and kind of each. No answer. */
+        HOOKS
     }
 
     enum Snapshot {
@@ -149,7 +151,13 @@ public final class Protocol {
         /** What this QEMU lacks for snapshots. */
         LACKING,
         /** The plugin has installed those of {@code fastpath.c}. */
-        FAST_PATHS
+        FAST_PATHS,
+        /** The sequence number of a record of the kernel log, and its text so far. */
+        LOG,
+        /** A {@link Hooks.Entry}: a word that is 0 in another thread, and the addresses of the stack. */
+        ENTRY,
+        /** The guest waits for gdb. */
+        STOPPED
     }
 
     /** The types of {@code struct event}. That of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
@@ -189,6 +197,7 @@ public final class Protocol {
                         "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
                         "MAX_TOUCHES = " + Footprint.MAX_TOUCHES,
+                        "MAX_ENTRIES = " + Hooks.MAX_ENTRIES,
                         "NO_TIME = " + Footprint.NO_TIME,
                         "NO_CALL = " + NO_CALL,
                         "SNAPSHOTS = " + Snapshot.values().length,
@@ -214,6 +223,7 @@ public final class Protocol {
         text.append(enumeration("REQUEST_", Stream.of(Request.values()).map(Enum::name)));
         text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values()).map(Enum::name)));
         text.append(enumeration("MESSAGE_", Stream.of(Message.values()).map(Enum::name)));
+        text.append(enumeration("HOOK_", Stream.of(Hooks.Kind.values()).map(Enum::name)));
         text.append(enumeration("EVENT_", Stream.of(Event.values()).map(Enum::name)));
         text.append(enumeration("LAYOUT_", Stream.concat(Layout.names(), Stream.of("VALUES"))));
         text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values()).map(Enum::name)));
@@ -252,6 +262,17 @@ public final class Protocol {
 
     static byte[] request(Request type, int argument) {
         return request(type, 0, false, false, argument, "").array();
+    }
+
+    static byte[] hooks(Hooks hooks) {
+        byte[] request = request(Request.HOOKS, hooks.stopBefore());
+        ByteBuffer bytes = buffer(
+                new byte
+                        [request.length
+                                + Integer.BYTES * (1 + 2 * hooks.points().size())]);
+        bytes.put(request).putInt(hooks.points().size());
+        hooks.points().forEach((instruction, kind) -> bytes.putInt(instruction).putInt(kind.ordinal()));
+        return bytes.array();
     }
 
     static byte[] read(String path) {

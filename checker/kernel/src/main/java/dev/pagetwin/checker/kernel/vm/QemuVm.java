@@ -135,6 +135,12 @@ final class QemuVm implements Vm {
     }
 
     @Override
+    public Trace run(Program program, Hooks hooks) {
+        guest.install(hooks);
+        return run(program, false);
+    }
+
+    @Override
     public Trace runTo(Program program, int calls, boolean profile) {
         Pause earlier = state.pause();
         if (earlier != null && calls <= earlier.calls() || !endsStep(program, calls)) {

@@ -81,6 +81,8 @@ public final class Trace {
     private final List<Reached> reached = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
+    private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
+    private final List<Hooks.Entry> entries = new ArrayList<>();
     private final MmuTrace mmu = new MmuTrace();
     private @Nullable Trace earlier;
     private @Nullable BitSet coverage;
@@ -301,6 +303,16 @@ public final class Trace {
         return console;
     }
 
+    /** The kernel log of every level, if {@link Hooks} have read it. */
+    public List<Hooks.Logged> log() {
+        return List.copyOf(log.values());
+    }
+
+    /** The entries of functions with {@link Hooks}, in order. */
+    public List<Hooks.Entry> entries() {
+        return entries;
+    }
+
     void finish(End end, String console) {
         this.end = end;
         this.console += console;
@@ -339,6 +351,18 @@ public final class Trace {
                     busyStates++;
                 }
             }
+            case LOG -> {
+                long sequence = payload.getLong();
+                String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+                log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
+            }
+            case ENTRY ->
+                entries.add(new Hooks.Entry(
+                        call,
+                        payload.getLong() != 0,
+                        LongStream.of(longs(payload))
+                                .mapToInt(Trace::instruction)
+                                .toArray()));
             case FAST_PATHS -> fastPaths = true;
             case STEP -> end = End.PAUSED;
             case RESET -> end = End.PANICKED;
@@ -350,7 +374,8 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
-            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING -> throw new IllegalArgumentException(type.name());
+            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
+                throw new IllegalArgumentException(type.name());
         }
     }
 

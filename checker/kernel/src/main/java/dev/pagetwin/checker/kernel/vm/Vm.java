@@ -59,6 +59,11 @@ public interface Vm extends AutoCloseable {
     /** Runs a program; with {@code profile} it also records the preemption points of each call. */
     Trace run(Program program, boolean profile);
 
+    /** Runs a whole program with hooks. A VM that runs no kernel code has no use for them. */
+    default Trace run(Program program, Hooks hooks) {
+        return run(program, false);
+    }
+
     /**
      * Runs a program's setup and its first calls, and pauses it: the trace then ends in {@link Trace.End#PAUSED}. A
      * paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin with

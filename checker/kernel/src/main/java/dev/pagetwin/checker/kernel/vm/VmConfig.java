@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.vm;
 
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Errno;
@@ -104,6 +105,19 @@ public record VmConfig(
         return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
+    /** This guest with QEMU's gdb stub on a socket, in a directory of its own. The fast paths would jump past breakpoints. */
+    public VmConfig withGdb(Path socket) {
+        String device =
+                "socket,id=gdb,server=on,wait=off,path=" + socket.toString().replace(",", ",,");
+        VmHost listening = new VmHost(
+                host.sandbox().writing(Directories.parent(socket)),
+                host.qemu(),
+                host.qemuVersion(),
+                host.plugin(),
+                List.of("-chardev", device, "-gdb", "chardev:gdb"));
+        return on(listening, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
+    }
+
     /** This guest with those settings of a program that are decided at boot. */
     public VmConfig forSetup(Call setup) {
         // Poisoning free pages makes a THP several times as costly, so the guest that is slower anyway does it.
@@ -156,6 +170,7 @@ public record VmConfig(
                 + " -nodefaults -no-user-config -display none -no-reboot -serial file:/dev/stderr"
                 + " -smp " + cpus + " -m " + Protocol.NODES * megabytes;
         command.addAll(List.of(options.split(" ")));
+        command.addAll(host.options());
         for (int node = 0; node < Protocol.NODES; node++) {
             command.addAll(List.of("-object", "memory-backend-memfd,id=m" + node + ",size=" + megabytes + "M"));
             command.addAll(List.of("-numa", "node,memdev=m" + node + (node == 0 ? ",cpus=0-" + (cpus - 1) : "")));

@@ -43,6 +43,7 @@ public final class FakeQemu {
         int argument = request.getInt(4 * Integer.BYTES);
         switch (Protocol.Request.values()[request.getInt()]) {
             case RUN -> finish(run(request.getInt(), argument));
+            case HOOKS -> read(2 * Integer.BYTES * read(Integer.BYTES).getInt());
             case SAVE -> {
                 if (fault.equals("no-snapshots") || fault.equals("fatal-save")) {
                     System.exit(1);

@@ -117,6 +117,7 @@ public final class FakeVmServer implements AutoCloseable {
                     send(files.read(
                             vm,
                             StandardCharsets.US_ASCII.decode(request).toString().trim()));
+                case HOOKS -> read(2 * Integer.BYTES * read(Integer.BYTES).getInt());
                 case SAVE -> vm.save();
                 case RESTORE -> {
                     if (argument == Protocol.Snapshot.INITIAL.ordinal()) {

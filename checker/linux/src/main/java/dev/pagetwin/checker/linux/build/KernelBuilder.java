@@ -74,6 +74,16 @@ public final class KernelBuilder implements AutoCloseable {
         return guarded(() -> builds(series).build(version));
     }
 
+    /**
+     * Gives types and variables to the C files at or below some paths of the tree, in the kernel after the last patch.
+     *
+     * @throws BadInput if that kernel has none at one of the paths
+     * @throws Unsupported if it would change the kernel's code
+     */
+    public DebugInfo debugInfo(Series series, List<Path> paths) {
+        return guarded(() -> builds(series).debugInfo(paths));
+    }
+
     /** The compiler warnings that the kernel after the last patch has, and the base has not. */
     public List<Warning> newWarnings(Series series, Build base, Build patched) {
         return guarded(() -> builds(series).tests().newWarnings(base, patched));

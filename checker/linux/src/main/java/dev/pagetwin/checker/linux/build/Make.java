@@ -6,6 +6,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.vm.Layout;
+import dev.pagetwin.checker.stop.Unsupported;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -119,6 +120,21 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             }
         }
         return compiled;
+    }
+
+    /** Compiles some C files of a kernel that was just built again, with types and variables, and links it. */
+    void addDebugInfo(List<String> files) throws IOException {
+        List<String> program =
+                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+        program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
+        program.addAll(files);
+        Consumer<List<String>> estimate = progress.compiling(
+                workspace.source(),
+                files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList());
+        MakeOutput output = run(List.of(), program, soFar -> estimate.accept(soFar.started()));
+        if (output.status() != 0) {
+            throw new Unsupported("--gdb: cannot add debug information; see " + keep(output));
+        }
     }
 
     /** For a kernel that was just built: the text of its {@link Layout}. */

@@ -215,10 +215,7 @@ final class SeriesBuilds {
         Path kernel = kernel(job);
         AtomicInteger compiled = new AtomicInteger();
         unless(() -> Checksums.intact(kernel), locked -> {
-            if (job != base && brokenBase == null && !hasBaseObjects()) {
-                catchUp();
-            }
-            useObjects(version);
+            useCurrentObjects(version);
             compiled.set(compile(job));
         });
         return new Build(
@@ -227,6 +224,43 @@ final class SeriesBuilds {
                 Set.copyOf(Files.readAllLines(kernel.resolve("inputs"))),
                 Files.readAllLines(kernel.resolve("notes")),
                 compiled.get());
+    }
+
+    /** The work is done on a copy of the objects, so that no later kernel depends on it. */
+    DebugInfo debugInfo(List<Path> paths) throws IOException {
+        Build kernel = build(series.patched());
+        Job job = job(series.patched());
+        List<String> files = kernel.inputs().stream()
+                .filter(file -> file.endsWith(".c") && paths.stream().anyMatch(Path.of(file)::startsWith))
+                .sorted()
+                .toList();
+        for (Path path : paths) {
+            if (files.stream().noneMatch(file -> Path.of(file).startsWith(path))) {
+                throw new BadInput("--debug-info: found " + path
+                        + ", expected C files that this kernel is built from, such as mm/rmap.c or mm");
+            }
+        }
+        DebugInfo info =
+                new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
+        unless(() -> Files.exists(info.directory()), locked -> {
+            useCurrentObjects(series.patched());
+            if (!workspace.active().get(State.BUILT).equals(job.key())) {
+                compile(job);
+            }
+            workspace.useScratch(workspace.active());
+            configure(job, job.strict())
+                    .make()
+                    .addDebugInfo(files.stream().filter(this::hasObject).toList());
+            info.keep(workspace.objects(), job.sources());
+        });
+        return info;
+    }
+
+    private void useCurrentObjects(Overlay version) throws IOException {
+        if (!version.equals(series.base()) && brokenBase == null && !hasBaseObjects()) {
+            catchUp();
+        }
+        useObjects(version);
     }
 
     /** The workspace has the objects of another base, or of one that does not build. */

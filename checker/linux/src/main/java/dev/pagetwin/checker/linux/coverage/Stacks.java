@@ -129,6 +129,23 @@ public final class Stacks {
                 .orElse("");
     }
 
+    /** The source files of some functions, by their first instructions. One without line numbers is left out. */
+    public Map<Integer, String> files(Set<Integer> functions) {
+        if (symbols.isEmpty()) {
+            readSymbols();
+        }
+        Map<Integer, String> files = new HashMap<>();
+        sources(symbols.values().stream()
+                        .flatMap(List::stream)
+                        .map(Symbol::address)
+                        .filter(address -> functions.contains(Trace.instruction(address)))
+                        .collect(Collectors.toSet()))
+                .forEach((address, inlined) -> files.put(
+                        Trace.instruction(address),
+                        inlined.get(inlined.size() - 1).place.split(":")[0]));
+        return files;
+    }
+
     /** B.cond, or CBZ, CBNZ, TBZ or TBNZ. */
     private static boolean isConditionalBranch(int instruction) {
         return (instruction & 0xff000010) == 0x54000000 || (instruction & 0x7c000000) == 0x34000000;

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -43,7 +44,7 @@ final class KernelReplay {
     }
 
     /** If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
-    void replay(List<KernelInput> inputs, boolean strict) {
+    void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
         OverallProgress.stage(context, 1);
         List<Finding> ofBase = new ArrayList<>();
         BitSet changed = runner.image().changedCode();
@@ -55,6 +56,7 @@ final class KernelReplay {
             runner.coverage().clear();
             Replayer.Result result = replayer.replay(input, Code.NONE);
             boolean passed = result.verdict() == Verdict.PASS;
+            int earlierOfBase = ofBase.size();
             if (passed && unpatched != null && (changed.isEmpty() || changed.intersects(runner.coverage()))) {
                 ofBase.addAll(new Replayer(unpatched, null, run.features())
                         .replay(input, Code.NONE)
@@ -62,24 +64,38 @@ final class KernelReplay {
             }
             runner.coverage().or(earlier);
             if (result.verdict() == Verdict.FAIL) {
-                addFailures(input, result);
-            } else if (passed
-                    && input instanceof KernelInput.Calls calls
-                    && calls.cex().finding().failure().kind() == Failure.Kind.CHANGE) {
-                addChange(calls, strict);
+                Finding shown = addFailures(input, result, debugger);
+                debugger.stopForGdb(shown.programs(), shown.failure());
+            } else if (result.verdict() == Verdict.SKIP) {
+                summary.add(TestResult.of(input.name(), Verdict.SKIP, result.message()));
             } else {
-                summary.add(TestResult.of(input.name(), result.verdict(), result.message()));
+                List<Program> programs = replayer.programs(input);
+                Failure recorded = input instanceof KernelInput.Calls calls
+                        ? calls.cex().finding().failure()
+                        : null;
+                // The program may show a security bug of the base or, if there is none to ask, of another kernel.
+                boolean withheld = unpatched == null
+                        ? recorded != null && recorded.sensitive()
+                        : ofBase.stream().skip(earlierOfBase).anyMatch(one -> Redaction.withholds(one, false));
+                String listing = withheld ? debugger.withheld() : debugger.listing(programs, null);
+                if (passed && recorded != null && recorded.kind() == Failure.Kind.CHANGE) {
+                    addChange((KernelInput.Calls) input, strict, listing);
+                } else {
+                    summary.add(TestResult.of(input.name(), result.verdict(), result.message())
+                            .withDetail(listing));
+                }
+                debugger.stopForGdb(programs, recorded);
             }
         }
         run.findFixed(ofBase);
     }
 
-    /** A known failure must not hide a new one. After that, the others are mostly its consequences. */
-    private void addFailures(KernelInput input, Replayer.Result result) {
+    /** A known failure must not hide a new one. After that, the others are mostly its consequences. Returns the new one, or else the first. */
+    private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, false);
             Bug bug = new Bug(judgement.finding().signature(), judgement, 1);
-            TestResult test = run.failures().replayed(input.name(), bug);
+            TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug.finding());
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
             run.add(
@@ -88,12 +104,13 @@ final class KernelReplay {
                             ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
                             : test);
             if (test.isNewFailure() && !context.baseline().accepts(test.signature())) {
-                return;
+                return bug.finding();
             }
         }
+        return result.failures().get(0);
     }
 
-    private void addChange(KernelInput.Calls input, boolean strict) {
+    private void addChange(KernelInput.Calls input, boolean strict, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
         String now = Change.valueOn(runner.image(), change);
@@ -103,14 +120,16 @@ final class KernelReplay {
             summary.add(TestResult.of(input.name(), Verdict.INCONCLUSIVE, "the program does not run to its end"));
         } else if (now.equals(was)) {
             summary.add(TestResult.of(
-                    input.name(),
-                    Verdict.PASS,
-                    text + (base == null ? "" : " on both kernels") + "; the file says: "
-                            + change.failure().message()));
+                            input.name(),
+                            Verdict.PASS,
+                            text + (base == null ? "" : " on both kernels") + "; the file says: "
+                                    + change.failure().message())
+                    .withDetail(listing));
         } else {
             TestResult test = TestResult.of(
                     input.name(), strict ? Verdict.FAIL : Verdict.PASS, text + ", and " + was + " on the base");
-            summary.compared(List.of(test.withSignature(change.failure().title())), strict);
+            summary.compared(
+                    List.of(test.withSignature(change.failure().title()).withDetail(listing)), strict);
         }
     }
 

@@ -61,9 +61,10 @@ public record KernelTarget(
     }
 
     @Override
-    public RunResult replay(List<Path> files, RunContext context) {
+    public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs = files.stream().map(KernelInputs::read).toList();
-        return run(context, run -> new KernelReplay(run).replay(inputs, false), "")
+        debug.check(inputs);
+        return run(context, run -> new KernelReplay(run).replay(inputs, false, new Debugger(run, debug, null)), "")
                 .listed();
     }
 

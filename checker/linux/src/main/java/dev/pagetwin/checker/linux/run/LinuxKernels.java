@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.build.KernelBuilder;
+import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.target.RunContext;
@@ -15,6 +16,8 @@ import java.nio.file.Files;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Builds the versions of a tree that a series defines, and sizes their guests. */
 final class LinuxKernels implements AutoCloseable {
@@ -58,6 +61,14 @@ final class LinuxKernels implements AutoCloseable {
 
     Build build(Overlay version) {
         return builder.build(series, version);
+    }
+
+    Debugger.Sources sources(Stacks patched, @Nullable Build base) {
+        return new Debugger.Sources(
+                patched,
+                base == null ? patched : new Stacks(base, target.setup().toolchain()),
+                series.changes().stream().map(Series.FileChange::path).collect(Collectors.toSet()),
+                paths -> builder.debugInfo(series, paths));
     }
 
     VmConfig vm(Build build) {

@@ -274,9 +274,9 @@ final class LinuxRun implements AutoCloseable {
                 .text();
     }
 
-    KernelReport replay(List<KernelInput> inputs) {
+    KernelReport replay(List<KernelInput> inputs, DebugRequest debug) {
         if (series.patches().isEmpty()) {
-            return alone(run -> new KernelReplay(run).replay(inputs, false));
+            return alone(run -> new KernelReplay(run).replay(inputs, false, debugger(run, debug)));
         }
         PatchCoverage coverage = coverage();
         return compare(
@@ -284,7 +284,7 @@ final class LinuxRun implements AutoCloseable {
                 tested(coverage),
                 bootBase(),
                 coverage,
-                run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange()));
+                run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange(), debugger(run, debug)));
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
@@ -298,6 +298,10 @@ final class LinuxRun implements AutoCloseable {
                 summary,
                 run -> new KernelReplay(run).shrink(input, file));
         return summary.report(summary.tests(), context, KernelReplay.SHRUNK);
+    }
+
+    private Debugger debugger(KernelRun run, DebugRequest debug) {
+        return new Debugger(run, debug, kernels.sources(stacks, baseBuild));
     }
 
     private PatchCoverage coverage() {

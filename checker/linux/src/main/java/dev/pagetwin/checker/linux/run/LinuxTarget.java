@@ -62,10 +62,11 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     @Override
-    public RunResult replay(List<Path> files, RunContext context) {
+    public RunResult replay(List<Path> files, DebugRequest debug, RunContext context) {
         List<KernelInput> inputs =
                 files.stream().map(this::notThePatch).map(KernelInputs::read).toList();
-        return run(context, run -> run.replay(inputs).listed());
+        debug.check(inputs);
+        return run(context, run -> run.replay(inputs, debug).listed());
     }
 
     @Override

@@ -3,9 +3,19 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.Target;
+import java.nio.file.Path;
+import java.util.List;
 
 /** A target that is booted under QEMU. */
 public sealed interface WholeKernel extends Target permits KernelTarget, LinuxTarget {
+    /** Replays counterexamples, and shows the kernel log between their calls. */
+    RunResult replay(List<Path> files, DebugRequest debug, RunContext context);
+
+    @Override
+    default RunResult replay(List<Path> files, RunContext context) {
+        return replay(files, DebugRequest.NONE, context);
+    }
+
     /** Searches the kernel's page states breadth-first, and compares it with its base if it has one. */
     RunResult explore(ExploreRequest request, RunContext context);
 

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "protocol.h"
+
+#include "guest.h"
+#include "hooks.h"
+#include "host.h"
+
+enum {
+	MAX_DEPTH = 64,
+	MAX_LINE = 1024,
+	RUN_STATE_DEBUG = 0
+};
+
+/* The beginnings of two structures of printk's ring buffer, as they are since Linux 5.10. */
+struct printk_record {
+	u64 info, text;
+};
+
+struct printk_info {
+	u64 sequence, time;
+	u16 length;
+};
+
+/* Not part of QEMU's plugin interface. */
+int vm_stop(int state) __attribute__((weak));
+
+/* A HOOK_ value for each instruction. */
+static u8 hooks[TEXT_INSTRUCTIONS];
+static u32 hook_count, entries;
+static int stop_before, latest_call;
+/* The calls under way, each with its thread's TPIDR_EL0. A race has two. */
+static struct {
+	int call;
+	u64 thread;
+} running[2];
+/* For each CPU, the address of the printk_record that it is filling. */
+static u64 records[2];
+
+void hooks_receive(int stop_call)
+{
+	u32 hook[2];
+
+	receive(&hook_count, sizeof(hook_count));
+	for (u32 i = 0; i < hook_count; i++) {
+		receive(hook, sizeof(hook));
+		hooks[hook[0]] = hook[1];
+	}
+	stop_before = stop_call;
+	latest_call = entries = 0;
+	memset(running, 0, sizeof(running));
+}
+
+void hooks_clear(void)
+{
+	if (hook_count)
+		memset(hooks, HOOK_NONE, sizeof(hooks));
+	hook_count = 0;
+}
+
+void hooks_begin_call(int call)
+{
+	int slot = running[0].call != 0;
+
+	if (!hook_count)
+		return;
+	running[slot].call = latest_call = call;
+	running[slot].thread = read_register(TPIDR_EL0);
+}
+
+void hooks_end_call(int call)
+{
+	for (int i = 0; i < 2; i++) {
+		if (running[i].call == call)
+			running[i].call = 0;
+	}
+}
+
+/* The call that the running thread is in, or 0. */
+static int own_call(void)
+{
+	for (int i = 0; i < 2; i++) {
+		if (running[i].call && running[i].thread == read_register(TPIDR_EL0))
+			return running[i].call;
+	}
+	return 0;
+}
+
+/* What is not mapped reads as 0. */
+static void read_kernel(void *to, u64 address, u64 size)
+{
+	for (u64 i = 0; i < size; i++) {
+		u8 *byte = physical(translate(kernel_tables(), address + i, 0));
+
+		((u8 *)to)[i] = byte ? *byte : 0;
+	}
+}
+
+static void emit_log(u64 address)
+{
+	struct printk_record record;
+	struct printk_info info;
+	struct {
+		u64 sequence;
+		char text[MAX_LINE];
+	} line;
+	int length;
+
+	read_kernel(&record, address, sizeof(record));
+	read_kernel(&info, record.info, sizeof(info));
+	length = info.length < MAX_LINE ? info.length : MAX_LINE;
+	line.sequence = info.sequence;
+	read_kernel(line.text, record.text, length);
+	emit(MESSAGE_LOG, own_call() ?: latest_call, &line, sizeof(line.sequence) + length);
+}
+
+static void emit_entry(u32 instruction)
+{
+	int own = own_call(), call = own ?: running[0].call ?: running[1].call;
+	u64 words[MAX_DEPTH] = { own, instruction * sizeof(u32), read_register(LR) };
+
+	if (call && entries++ < MAX_ENTRIES)
+		emit(MESSAGE_ENTRY, call, words,
+		     unwind(kernel_tables(), words, 3, MAX_DEPTH) * sizeof(*words));
+}
+
+/* The CPU stops at the end of its block, until gdb continues it. */
+static void stop_for_gdb(void)
+{
+	if (!vm_stop)
+		fail("this QEMU does not export vm_stop; setup --fetch-tools gets one that does");
+	stop_before = MAX_CALLS;
+	vm_stop(RUN_STATE_DEBUG);
+	emit(MESSAGE_STOPPED, latest_call, "", 0);
+	fflush(stdout);
+}
+
+int hooks_run(unsigned int cpu, u32 instruction)
+{
+	switch (hook_count ? hooks[instruction] : HOOK_NONE) {
+	case HOOK_NONE:
+		return 0;
+	case HOOK_ENTRY:
+		emit_entry(instruction);
+		break;
+	case HOOK_RESERVE:
+		records[cpu] = read_register(X0 + 2);
+		break;
+	case HOOK_COMMIT:
+		emit_log(records[cpu]);
+		break;
+	case HOOK_STOP:
+		if (latest_call >= stop_before)
+			stop_for_gdb();
+		break;
+	}
+	return 1;
+}

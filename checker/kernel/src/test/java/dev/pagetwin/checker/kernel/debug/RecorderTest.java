@@ -1,0 +1,58 @@
+package dev.pagetwin.checker.kernel.debug;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.vm.Hooks;
+import dev.pagetwin.checker.kernel.vm.SnapshotTest;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@EnabledIfSystemProperty(
+        named = "pagetwin.kernel",
+        matches = "true",
+        disabledReason = "downloads QEMU and boots a kernel; run with -Pkernel")
+class RecorderTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"", " cpus=2"})
+    void recordsEachThreadOfARaceWithoutMovingIt(String cpus) {
+        Program race = Program.parse(
+                "setup" + cpus + "; mmap; store data=1; madvise.pageout race=1 delay=3000; mincore; swapoff");
+        try (Runner runner = new Runner(SnapshotTest.stock("6.12"))) {
+            runner.reset(race.setup());
+            Recorder recorder = new Recorder(runner);
+            Set<Integer> functions = recorder.functions(List.of(race));
+            Recording recording = recorder.record(List.of(race), functions);
+            assertThat(callsThatEnter("try_to_unmap_one", recording)).containsExactly(3);
+            assertThat(callsThatEnter("mincore_pte_range", recording)).containsExactly(4);
+            assertThat(recording.log())
+                    .anyMatch(line -> line.call() == 5 && line.text().startsWith("Adding "));
+
+            runner.reset(race.setup());
+            Trace hooked = runner.vm()
+                    .run(
+                            race,
+                            new Hooks(functions.stream()
+                                    .collect(Collectors.toMap(start -> start, start -> Hooks.Kind.ENTRY))));
+            Trace plain = runner.run(race).trace();
+            assertThat(plain.entries()).isEmpty();
+            assertThat(plain.completion(4).start())
+                    .isLessThan(plain.completion(3).end());
+            assertThat(hooked.completion(4)).isEqualTo(plain.completion(4));
+            assertThat(hooked.instructions()).isEqualTo(plain.instructions());
+        }
+    }
+
+    private static Stream<Integer> callsThatEnter(String function, Recording recording) {
+        return recording.stacks().keySet().stream()
+                .filter(call -> recording.stacks().get(call).stream()
+                        .anyMatch(stack -> stack.contains(function) && !stack.contains(CallTree.ELSEWHERE)));
+    }
+}

@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.target.BadInput;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What the user wants to see of a program, besides the kernel log.
+ *
+ * @param trace whether to list the functions that each call enters
+ * @param gdb null for no stop
+ */
+public record DebugRequest(boolean trace, DebugRequest.@Nullable Gdb gdb) {
+    public static final DebugRequest NONE = new DebugRequest(false, null);
+
+    /** The help of {@code --trace}. */
+    public static final String TRACE = "Show the mm functions that each call enters, and where base and patch part.";
+
+    /**
+     * A stop for gdb.
+     *
+     * @param before a call, counted from 1; null for the failing one
+     * @param files the files and directories of the tree that get types and variables; empty for those of a trace
+     * @param terminal prints a line at once
+     */
+    public record Gdb(@Nullable Integer before, List<Path> files, Consumer<String> terminal) {
+        /** Throws {@link BadInput} unless a program of so many calls has the one to stop before. */
+        void check(int calls) {
+            if (before != null && (before < 1 || before > calls)) {
+                throw new BadInput("--before: found " + before + ", expected a call from 1 to " + calls);
+            }
+        }
+    }
+
+    /** Rejects what does not suit these inputs, before anything is built. */
+    void check(List<KernelInput> inputs) {
+        Gdb stop = gdb;
+        if (stop != null && inputs.get(0) instanceof KernelInput.Calls calls) {
+            stop.check(calls.cex().finding().program().calls().size());
+        }
+    }
+}

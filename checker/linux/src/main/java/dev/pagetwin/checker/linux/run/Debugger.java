@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.linux.run;
+
+import dev.pagetwin.checker.kernel.debug.GdbSession;
+import dev.pagetwin.checker.kernel.debug.Recorder;
+import dev.pagetwin.checker.kernel.debug.Recording;
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.linux.build.DebugInfo;
+import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.spec.syscall.Program;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs a program again after its verdict, for the kernel log, {@code --trace} and {@code --gdb}. */
+final class Debugger {
+    private static final Pattern MM =
+            Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
+
+    /** Allocators, counters and debug checks. Their paths depend on all that ran before, and would bury the rest. */
+    private static final Pattern NOISE = Pattern.compile(
+            ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
+                    + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
+
+    private final KernelRun run;
+    private final DebugRequest request;
+    private final @Nullable Sources sources;
+    private final Map<Runner, Recorder> recorders = new HashMap<>();
+
+    /**
+     * What is known of kernels that were built from a tree.
+     *
+     * @param base the same as {@code patched} if there is none
+     * @param changed the files that the series changes
+     * @param debugInfo compiles some files of the patched kernel again
+     */
+    record Sources(Stacks patched, Stacks base, Set<String> changed, Function<List<Path>, DebugInfo> debugInfo) {
+        /** Those of some functions that a trace shows, with their files. */
+        Map<Integer, String> traced(Stacks kernel, Set<Integer> functions) {
+            Map<Integer, String> files = kernel.files(functions);
+            files.values()
+                    .removeIf(file -> !changed.contains(file)
+                            && (!MM.matcher(file).matches()
+                                    || NOISE.matcher(file).matches()));
+            return files;
+        }
+    }
+
+    /** {@code sources} is null for a kernel image. */
+    Debugger(KernelRun run, DebugRequest request, @Nullable Sources sources) {
+        this.run = run;
+        this.request = request;
+        this.sources = sources;
+    }
+
+    private Recorder recorder(Runner runner) {
+        return recorders.computeIfAbsent(runner, Recorder::new);
+    }
+
+    /** Puts log and trace between the calls that a failure lists. */
+    TestResult annotate(TestResult test, Finding finding) {
+        String calls = String.join("\n", KernelCex.listing(finding.program()));
+        String detail = test.detail();
+        int at = detail.lastIndexOf(calls);
+        // Redaction has left out the calls of a possible security bug.
+        String listing = at < 0 ? withheld() : listing(finding.programs(), finding.failure());
+        return listing.isEmpty()
+                ? test
+                : test.withDetail(detail.substring(0, at) + listing + detail.substring(at + calls.length()));
+    }
+
+    /** In place of a {@link #listing} that must not be shown. */
+    String withheld() {
+        run.summary()
+                .line(
+                        Topic.SKIPPED,
+                        "the kernel log" + (request.trace() ? " and the trace" : "") + " of a possible security bug");
+        return "";
+    }
+
+    /** The calls of the last program with log and trace, or nothing if it has neither. */
+    String listing(List<Program> programs, @Nullable Failure failure) {
+        Recorder tested = recorder(run.runner());
+        if (!tested.readsLog()) {
+            run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
+        }
+        Runner base = request.trace() ? run.base() : null;
+        Recording recording = record(tested, Sources::patched, programs);
+        Recording ofBase = base == null ? null : record(recorder(base), Sources::base, programs);
+        return recording.log().isEmpty() && !request.trace()
+                ? ""
+                : String.join("\n", (failure == null ? recording : recording.upTo(failure)).lines(ofBase));
+    }
+
+    private Recording record(Recorder recorder, Function<Sources, Stacks> kernel, List<Program> programs) {
+        Set<Integer> functions = request.trace() ? recorder.functions(programs) : Set.of();
+        Sources tree = sources;
+        return recorder.record(
+                programs,
+                tree == null || functions.isEmpty()
+                        ? functions
+                        : Set.copyOf(tree.traced(kernel.apply(tree), functions).keySet()));
+    }
+
+    /** With {@code --gdb}, stops in the last program, and returns when the user is done. */
+    void stopForGdb(List<Program> programs, @Nullable Failure failure) {
+        DebugRequest.Gdb gdb = request.gdb();
+        if (gdb == null) {
+            return;
+        }
+        gdb.check(programs.get(programs.size() - 1).calls().size());
+        Recorder recorder = recorder(run.runner());
+        int failing = failure == null ? 1 : recorder.record(programs, Set.of()).callOf(failure);
+        int call = Objects.requireNonNullElse(gdb.before(), failing);
+        List<String> commands = gdbCommands(gdb, recorder.functions(programs));
+        run.context().progress().at("booting for gdb", 0, 0);
+        new GdbSession(run.target().vm(), recorder, commands, run.context().stop()).run(programs, call, script -> {
+            boolean isNative = "aarch64".equals(System.getProperty("os.arch"));
+            String command = (isNative ? "gdb" : "gdb-multiarch") + " -x " + script;
+            gdb.terminal().accept("""
+
+                    Stopped before call %d; --before picks another. In a second terminal, run
+                      %s
+                    The run is exact only up to this stop. From here on, timers and races may differ.""".formatted(call, command));
+            run.context().progress().at("waiting for " + command, 0, 0);
+        });
+    }
+
+    private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
+        Sources tree = sources;
+        if (tree == null) {
+            return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
+        }
+        List<Path> files = gdb.files().isEmpty()
+                ? tree.traced(tree.patched(), functions).values().stream()
+                        .filter(file -> file.endsWith(".c"))
+                        .distinct()
+                        .map(Path::of)
+                        .toList()
+                : gdb.files();
+        return tree.debugInfo().apply(files).gdbCommands();
+    }
+}
