@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
@@ -43,6 +44,9 @@ final class RunCommand extends Command {
                     "With delay=*: preempt at every instruction. Default: at every shared access, and a sample of the rest.")
     private boolean exhaustive;
 
+    @Option(names = "--trace", description = DebugRequest.TRACE)
+    private boolean trace;
+
     @Option(
             names = "--threads",
             paramLabel = "N",
@@ -64,7 +68,8 @@ final class RunCommand extends Command {
 
     @Override
     public Integer call() {
-        UserTests tests = target.tests(files, exhaustive);
+        UserTests read = target.tests(files, exhaustive);
+        UserTests tests = trace ? read.traced() : read;
         if (!target.wholeKernel()) {
             throw new BadInput("run: found no kernel, expected --kernel, or --linux without --source");
         }

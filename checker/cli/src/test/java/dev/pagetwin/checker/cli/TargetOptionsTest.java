@@ -67,6 +67,8 @@ class TargetOptionsTest {
                 rejected("check --kernel 6.12", "--config", "TEMP/config"),
                 rejected("check --linux TEMP", "--preset", "tiny"),
                 rejected("check --linux TEMP", "--modules", "TEMP"),
+                rejected("replay " + UNUSE + " --kernel 6.12", "--before", "1"),
+                rejected("replay " + UNUSE + " --kernel 6.12 --gdb", "--debug-info", "mm"),
                 rejected("list bugs", "--preset", "tiny-swap"),
                 rejected("shrink a.cex", "--baseline", "TEMP/known"),
                 rejected("check --steps 1 --resume TEMP", "--engine", "spark"),

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.Hooks;
 import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.checker.text.Wrap;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,6 +68,9 @@ public record Recording(Program program, List<Hooks.Logged> log, Map<Integer, Li
                     differences.isEmpty()
                             ? "Each call enters the same functions on base and patch."
                             : differences.get(0) + "."));
+        }
+        if (base != null && Stream.of(Arg.DELAY, Arg.FAIL_NTH).anyMatch(program::uses)) {
+            lines.add("The same delay or fail-nth may hit another point on the base.");
         }
         return lines;
     }

@@ -24,14 +24,14 @@ class RecorderTest {
     @ValueSource(strings = {"", " cpus=2"})
     void recordsEachThreadOfARaceWithoutMovingIt(String cpus) {
         Program race = Program.parse(
-                "setup" + cpus + "; mmap; store data=1; madvise.pageout race=1 delay=3000; mincore; swapoff");
+                "setup" + cpus + "; mmap; store data=1; madvise.pageout race=1 delay=3000; mlock; swapoff");
         try (Runner runner = new Runner(SnapshotTest.stock("6.12"))) {
             runner.reset(race.setup());
             Recorder recorder = new Recorder(runner);
             Set<Integer> functions = recorder.functions(List.of(race));
             Recording recording = recorder.record(List.of(race), functions);
             assertThat(callsThatEnter("try_to_unmap_one", recording)).containsExactly(3);
-            assertThat(callsThatEnter("mincore_pte_range", recording)).containsExactly(4);
+            assertThat(callsThatEnter("do_mlock", recording)).containsExactly(4);
             assertThat(recording.log())
                     .anyMatch(line -> line.call() == 5 && line.text().startsWith("Adding "));
 

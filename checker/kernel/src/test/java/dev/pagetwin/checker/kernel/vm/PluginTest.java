@@ -21,7 +21,7 @@ class PluginTest {
 
     /** Each file may use only those before it. */
     private static final List<String> LAYERS =
-            List.of("host", "snapshot", "guest", "fastpath", "state", "monitor", "footprint", "plugin");
+            List.of("host", "snapshot", "guest", "fastpath", "state", "monitor", "footprint", "hooks", "plugin");
 
     private static final Path KERNEL = Path.of(System.getProperty("pagetwin.root"), "checker/kernel");
 

@@ -197,7 +197,7 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private UserTests.Built built(@Nullable PatchCoverage coverage) {
-        return new UserTests.Built(stacks, coverage, request.noFunctionalChange());
+        return new UserTests.Built(stacks, coverage, request.noFunctionalChange(), kernels.sources(stacks, baseBuild));
     }
 
     KernelReport check(UserTests tests) {

@@ -28,6 +28,7 @@ import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,11 +42,12 @@ final class LitmusRun {
 
     private final KernelRun run;
     private final UserTests.@Nullable Built built;
+    private final Debugger debugger;
     private final Litmus test;
     private final Triage triage;
     private final List<String> skipped;
 
-    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Litmus whole) {
+    LitmusRun(KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Litmus whole) {
         Capabilities kernel = run.features();
         Map<String, Long> reasons = new TreeMap<>();
         List<Litmus.Case> cases = new ArrayList<>();
@@ -64,6 +66,7 @@ final class LitmusRun {
         }
         this.run = run;
         this.built = built;
+        this.debugger = debugger;
         this.test = new Litmus(whole.name(), whole.question(), whole.labels(), whole.calls(), cases, whole.claims());
         this.triage = new Triage(run, true, ran -> false);
         this.skipped = reasons.entrySet().stream()
@@ -170,6 +173,7 @@ final class LitmusRun {
             lines.addAll(KernelCexText.races(
                     bug.finding(), index -> switchIn(bug.finding().program(), index)));
         }
+        lines.addAll(listings(table.examples(), bug));
         run.summary().show(result(table, bug, claims).withDetail(String.join("\n", lines)));
         claims.stream().filter(claim -> bug == null || claim.isNewFailure()).forEach(run.summary()::add);
         boolean strict = built != null && built.strict();
@@ -187,6 +191,29 @@ final class LitmusRun {
                                                     + Path.of(test.name()).getFileName())),
                             strict);
         }
+    }
+
+    /** The kernel log and the trace of one run for each outcome, and of the failing one. */
+    private List<String> listings(List<Program> examples, @Nullable Bug bug) {
+        if (bug != null && run.failures().of(bug).withheld(bug.finding())
+                || triage.ofBase().stream().anyMatch(finding -> Redaction.withholds(finding, false))) {
+            return debugger.withheld().lines().toList();
+        }
+        Map<String, String> listings = new LinkedHashMap<>();
+        for (int i = 0; i < examples.size() && !run.context().stop().requested(); i++) {
+            listings.put(
+                    "One run with outcome " + (i + 1) + " of " + examples.size(),
+                    debugger.listing(List.of(examples.get(i)), null));
+        }
+        if (bug != null && !run.context().stop().requested()) {
+            listings.put(
+                    "The failing run, shrunk",
+                    debugger.listing(bug.finding().programs(), bug.finding().failure()));
+        }
+        listings.values().removeIf(String::isEmpty);
+        return listings.entrySet().stream()
+                .map(one -> "  " + one.getKey() + ":\n" + one.getValue())
+                .toList();
     }
 
     /** A FAIL has the signature of its cause, which has a result of its own. So they count as one failure. */

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param exhaustive whether {@code delay=*} preempts at every instruction
  */
-public record UserTests(List<Litmus> litmus, boolean exhaustive) {
-    public static final UserTests NONE = new UserTests(List.of(), false);
+public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest debug) {
+    public static final UserTests NONE = new UserTests(List.of(), false, DebugRequest.NONE);
 
     /** What a PASS of {@code run} says. */
     static final String PASSED = "no new failure";
@@ -31,7 +31,7 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive) {
      * @param coverage null without a series
      * @param strict whether a behaviour change is a failure
      */
-    record Built(Stacks stacks, @Nullable PatchCoverage coverage, boolean strict) {}
+    record Built(Stacks stacks, @Nullable PatchCoverage coverage, boolean strict, Debugger.Sources sources) {}
 
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
@@ -49,7 +49,15 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive) {
         if (exhaustive && litmus.stream().flatMap(test -> test.cases().stream()).allMatch(one -> one.preempted() < 0)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive);
+        return new UserTests(litmus, exhaustive, DebugRequest.NONE);
+    }
+
+    /** These tests with {@code --trace}. Throws {@link BadInput} if none is a litmus test. */
+    public UserTests traced() {
+        if (litmus.isEmpty()) {
+            throw new BadInput("--trace: has no effect without a litmus test");
+        }
+        return new UserTests(litmus, exhaustive, new DebugRequest(true, null));
     }
 
     private static Litmus litmus(Path file) {
@@ -70,8 +78,9 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive) {
 
     /** {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
     void run(KernelRun run, @Nullable Built built, double share) {
+        Debugger debugger = new Debugger(run, debug, built == null ? null : built.sources());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
-            new LitmusRun(run, built, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
+            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
         }
     }
 
