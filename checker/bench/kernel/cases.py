@@ -6,7 +6,7 @@ import tomllib
 
 CHOICES = {
     'expect': ('PASS', 'FAIL', 'CHANGED', 'INCONCLUSIVE', 'REFUSED'),
-    'command': ('check', 'explore', 'replay'),
+    'command': ('check', 'explore', 'replay', 'run'),
     'form': ('diff', 'stdin', 'mbox', 'latin1', 'directory', 'source'),
 }
 
@@ -27,6 +27,7 @@ class Case:
     options: str = ''
     form: str = 'diff'
     digest: str = ''
+    litmus: str = ''
 
     @property
     def kind(self):

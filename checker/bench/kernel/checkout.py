@@ -90,6 +90,9 @@ class Checkout:
             raise BadInput(f'{self.root}: found changed sources, expected one version for the whole run')
         patch, stdin = write_input(case, series, directory)
         words = [*patch, *case.options.split(), *options]
+        if case.litmus:
+            (test := directory / 'test.litmus').write_text(case.litmus)
+            words += [test] if case.command == 'run' else ['--run', test]
         # replay has no --out, and writes its reports to the current directory.
         replay = case.command == 'replay'
         words += [self.root / 'counterexamples'] if replay else ['--out', directory, '--sarif', directory / 'sarif']

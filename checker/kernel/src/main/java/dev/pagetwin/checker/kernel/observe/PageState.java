@@ -156,6 +156,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         Stream.of(PTE, PAGEMAP, LASTING)
                 .flatMap(word -> word.bits.stream())
                 .forEach(bit -> facts.put(bit.getKey(), has(bit.getKey()) ? Answer.YES : Answer.NO));
+        // Linux 6.12 reports it for every anonymous page.
+        facts.remove("ksm");
         facts.put("resident", has("resident") ? Answer.YES : Answer.NO);
         facts.put("mapcount", Long.toString(mapcount));
         facts.put("node", node < 0 ? Answer.NOTHING : Long.toString(node));

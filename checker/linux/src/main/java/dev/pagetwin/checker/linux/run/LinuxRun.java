@@ -193,7 +193,11 @@ final class LinuxRun implements AutoCloseable {
             return alone(run -> tests.run(run, built(null), 1), UserTests.PASSED);
         }
         PatchCoverage coverage = coverage();
-        return compare(Mode.REPLAY, tested(coverage), bootBase(), coverage, run -> tests.run(run, built(coverage), 1));
+        return compare(Mode.REPLAY, tested(coverage), bootBase(), coverage, run -> {
+            // The probes of features are no part of the user's question.
+            run.runner().coverage().and(run.runner().vm().bootTrace().coverage());
+            tests.run(run, built(coverage), 1);
+        });
     }
 
     private UserTests.Built built(@Nullable PatchCoverage coverage) {

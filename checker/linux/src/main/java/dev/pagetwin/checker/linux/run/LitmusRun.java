@@ -13,6 +13,7 @@ import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Kernels;
 import dev.pagetwin.checker.kernel.search.Patch;
 import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
@@ -276,7 +277,10 @@ final class LitmusRun {
     /** The source lines between which the first call of a race is preempted. */
     private List<String> switchIn(Program program, int index) {
         UserTests.Built known = built;
-        PreemptionPoints points = known == null ? null : PreemptionPoints.of(run.runner(), program, index);
+        // The second thread must exist while the call runs alone too, since it changes which pages are free.
+        Program threaded = new Program(program.setup(), Race.FIRST_RACE).then(program.calls());
+        PreemptionPoints points =
+                known == null ? null : PreemptionPoints.of(run.runner(), threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
         if (known == null
                 || points == null

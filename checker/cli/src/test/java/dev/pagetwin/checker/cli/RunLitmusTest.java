@@ -1,0 +1,111 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code run} and {@code check --run} from a litmus test to the exit code, on a tree that has a bug of its own. */
+class RunLitmusTest {
+    private static FakeLinux linux;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void createTree(@TempDir Path root) throws IOException {
+        linux = new FakeLinux(root, "warning old_bug on mlock len=7");
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        linux.close();
+    }
+
+    private Path write(String bug, String test) {
+        Output.write(
+                directory.resolve("series.mbox"),
+                FakeLinux.patch("mm: unmap", "munmap", bug.isEmpty() ? "count(mm);" : FakeLinux.seed(bug)));
+        Output.write(directory.resolve("t.litmus"), test.replace("; ", "\n"));
+        return directory.resolve("t.litmus");
+    }
+
+    private String run(int code, String bug, String test, String... options) {
+        Ran ran = linux.run(
+                directory,
+                "run",
+                Stream.concat(Stream.of("--patch=series.mbox", "--out=new", write(bug, test)), Stream.of(options))
+                        .toArray());
+        assertThat(ran.code()).as("%s", ran).isEqualTo(code);
+        return ran.words() + ran.err();
+    }
+
+    @Test
+    void aPassSaysWhetherTheQuestionReachedThePatch() {
+        assertThat(run(ExitCode.PASS, "", "mmap; munmap"))
+                .contains("the calls ran mm/munmap.c:", "no behaviour change");
+        assertThat(run(ExitCode.PASS, "", "mmap race=1 delay=99999; sleep"))
+                .contains("the calls ran no changed line", "the calls of a race never overlapped");
+    }
+
+    @Test
+    void aFailingRaceHasTwoColumnsAndACounterexample() {
+        assertThat(run(ExitCode.FAIL, "warning new_bug on munmap race=1, load", "mmap; load race=1 delay=*; munmap"))
+                .contains("thread 1 | thread 2", "found 1 new failure: WARNING in new_bug")
+                .containsPattern("written to \\S+\\.cex");
+    }
+
+    @Test
+    void aCallThatNoLongerWorksFails() {
+        assertThat(run(ExitCode.FAIL, "wrong-result on munmap, madvise.cold", "munmap; mmap; madvise.cold"))
+                .contains("EINVAL from madvise.cold");
+    }
+
+    @Test
+    void aBehaviourChangeFailsOnlyIfTheUserForbidsIt() {
+        String bug = "small-folios on munmap";
+        String test = "munmap; mmap; observe";
+        assertThat(run(ExitCode.PASS, bug, test)).contains("3:valid (only with the patch)", "1 behaviour change");
+        run(ExitCode.FAIL, bug, test, "--no-functional-change");
+        assertThat(run(ExitCode.FAIL, bug, test + "; forbid 3:valid"))
+                .contains("forbid 3:valid does not hold; it does on the base");
+    }
+
+    @Test
+    void anAcceptedClaimDoesNotHideTheNext() {
+        run(ExitCode.PASS, "", "mmap; load; require 2:data=1", "--baseline=known");
+        run(ExitCode.PASS, "", "mmap; load; require 2:data=1", "--baseline=known");
+        run(ExitCode.FAIL, "", "mmap; load; require 2:data=1; require 2:data=2", "--baseline=known");
+    }
+
+    @Test
+    void aBugOfTheBaseLeavesTheQuestionOpen() {
+        assertThat(run(ExitCode.INCONCLUSIVE, "", "mmap len=7; mlock len=7"))
+                .contains("no outcome for 1 case", "same-on-base")
+                .doesNotContain("len=7");
+    }
+
+    @Test
+    void aMistakeNeedsNoKernel() {
+        Ran ran = Ran.of("run", "--linux", directory.resolve("none"), write("", "mmap; lod"));
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.err()).hasLineCount(1).contains("t.litmus:2:1: found 'lod'");
+        assertThat(run(ExitCode.BAD_INPUT, "", "mmap", "--exhaustive")).contains("--exhaustive: has no effect");
+    }
+
+    @Test
+    void aCheckFindsWhatOnlyTheTestReaches() {
+        Path test = write("warning new_bug on munmap va=123 len=45", "munmap va=123 len=45");
+        Ran ran = linux.run(directory, "check", "--patch=series.mbox", "--out=new", "--fail-fast", "--run", test);
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words())
+                .contains("Found by: " + test, "1 of 1 changed line ran", "the search, because of --fail-fast");
+    }
+}
