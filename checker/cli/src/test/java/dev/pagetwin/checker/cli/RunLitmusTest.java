@@ -56,6 +56,12 @@ class RunLitmusTest {
     }
 
     @Test
+    void theTableIsTheSameWhenTheBaseIsCached() {
+        String test = "mmap len=3; store data=4; munmap race=1 delay=*; load; observe";
+        assertThat(run(ExitCode.PASS, "", test)).isEqualTo(run(ExitCode.PASS, "", test));
+    }
+
+    @Test
     void aFailingRaceHasTwoColumnsAndACounterexample() {
         assertThat(run(ExitCode.FAIL, "warning new_bug on munmap race=1, load", "mmap; load race=1 delay=*; munmap"))
                 .contains("thread 1 | thread 2", "found 1 new failure: WARNING in new_bug")

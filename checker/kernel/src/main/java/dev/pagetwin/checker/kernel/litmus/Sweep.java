@@ -8,7 +8,9 @@ import dev.pagetwin.checker.kernel.search.Engine;
 import dev.pagetwin.checker.kernel.search.Job;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.LeakCheck;
+import dev.pagetwin.checker.kernel.search.PreemptionPoints;
 import dev.pagetwin.checker.kernel.search.Statistics;
+import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.Trace;
@@ -32,6 +34,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Makes the runs of a litmus test on one kernel, and keeps their outcomes. They do not depend on the {@link Engine}. */
 public final class Sweep {
@@ -57,6 +61,16 @@ public final class Sweep {
 
     private record Planned(Litmus.Case of, Variant variant, PreemptionPoints points) {}
 
+    /** As a job, so that a journal spares its boots too. */
+    record Profiling(Variant variant) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Stream.ofNullable(PreemptionPoints.of(worker.tested().runner(), variant.program(), variant.preempted()))
+                    .forEach(worker.result().points()::add);
+            worker.tested().runner().coverage().clear();
+        }
+    }
+
     private final Runner runner;
     private final Capabilities kernel;
     private final Engine engine;
@@ -74,7 +88,7 @@ public final class Sweep {
     private String finished = "";
     private long planned;
 
-    /** {@code runner} has the engine's kernel, and finds the places at which to inject and to preempt. */
+    /** {@code runner} has the engine's kernel, and counts the failures to inject. */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
         this.kernel = kernel;
@@ -170,9 +184,8 @@ public final class Sweep {
             plain.accept(new Variant(Variant.inSequence(program), List.of(), Litmus.NO_CALL));
         }
         for (Variant variant : variants) {
-            PreemptionPoints points = variant.preempted() == Litmus.NO_CALL || listener.requested()
-                    ? null
-                    : PreemptionPoints.of(runner, variant.program(), variant.preempted());
+            PreemptionPoints points =
+                    variant.preempted() == Litmus.NO_CALL || listener.requested() ? null : points(variant);
             if (points != null) {
                 races.add(new Planned(one, variant, points));
                 continue;
@@ -183,6 +196,13 @@ public final class Sweep {
                 notes.add("left out: the preemption points of a call that did not return when it ran alone");
             }
         }
+    }
+
+    /** No other job is running yet. */
+    private @Nullable PreemptionPoints points(Variant variant) {
+        runner.close();
+        engine.submit(new Profiling(variant));
+        return engine.take().points().stream().findFirst().orElse(null);
     }
 
     private List<Variant> variants(Program program, int first) {

@@ -34,6 +34,7 @@ public record JobResult(
         List<ChangedRace> changedRaces,
         List<Replayed> replayed,
         List<Answered> answers,
+        List<PreemptionPoints> points,
         List<Failed> failures,
         List<String> errors,
         BitSet coverage,
@@ -42,6 +43,7 @@ public record JobResult(
 
     public static JobResult empty() {
         return new JobResult(
+                new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new ArrayList<>(),

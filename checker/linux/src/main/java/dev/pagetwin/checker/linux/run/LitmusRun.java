@@ -1,22 +1,26 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.campaign.Campaign;
+import dev.pagetwin.checker.kernel.campaign.Journal;
+import dev.pagetwin.checker.kernel.campaign.Store;
 import dev.pagetwin.checker.kernel.litmus.Litmus;
 import dev.pagetwin.checker.kernel.litmus.OutcomeTable;
-import dev.pagetwin.checker.kernel.litmus.PreemptionPoints;
 import dev.pagetwin.checker.kernel.litmus.Sweep;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Engine;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Kernels;
 import dev.pagetwin.checker.kernel.search.Patch;
+import dev.pagetwin.checker.kernel.search.PreemptionPoints;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.target.Output;
@@ -135,7 +139,7 @@ final class LitmusRun {
             if (base == null || baseVm == null || triage.endedEarly()) {
                 return new OutcomeTable(test, tested, null);
             }
-            try (Engine theirs = engine(baseVm, base, null, null)) {
+            try (Engine theirs = cached(baseVm, engine(baseVm, base, null, null))) {
                 Sweep unpatched = new Sweep(base, run.features(), theirs, new Watcher(true), false);
                 OverallProgress.stage(run.context(), share / (2 - share));
                 unpatched.run(test.cases(), exhaustive);
@@ -147,6 +151,16 @@ final class LitmusRun {
                 return new OutcomeTable(test, tested, unpatched);
             }
         }
+    }
+
+    /** An author runs a test again after each change of the patch, and the base stays the same. */
+    private Engine cached(VmConfig base, Engine engine) {
+        Campaign campaign =
+                new Campaign(base, null, run.features(), new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode())));
+        return new Journal(
+                new Store(Directories.parent(base.image()), campaign, run.summary()::problem),
+                engine,
+                run.context().stop());
     }
 
     private Engine engine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {

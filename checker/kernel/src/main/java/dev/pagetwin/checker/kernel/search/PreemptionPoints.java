@@ -1,8 +1,6 @@
-package dev.pagetwin.checker.kernel.litmus;
+package dev.pagetwin.checker.kernel.search;
 
 import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.search.Profile;
-import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.vm.Footprint;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
@@ -101,7 +99,7 @@ public record PreemptionPoints(
     }
 
     /** Those of the first sweep, ascending. */
-    IntStream first() {
+    public IntStream first() {
         return Stream.of(List.of(0, end), List.copyOf(accesses.keySet()), unlocks)
                 .flatMap(List::stream)
                 .mapToInt(time -> time)
@@ -110,7 +108,7 @@ public record PreemptionPoints(
     }
 
     /** At most so many instructions, spread evenly, without those of the first sweep. */
-    IntStream second(int limit) {
+    public IntStream second(int limit) {
         int count = Math.min(limit, end);
         int[] done = first().toArray();
         return IntStream.range(0, count)
