@@ -42,6 +42,19 @@ void *snapshot_allocate(u64 size)
 	return calloc(size, 1);
 }
 
+int state_follows_threads(void)
+{
+	return 0;
+}
+
+void state_stored(u64 va, u64 old_pte)
+{
+}
+
+void state_returning(u64 thread, int (*complete)(const u64 *roots, int count))
+{
+}
+
 _Bool qemu_plugin_mem_is_store(u32 access)
 {
 	return access;
@@ -110,6 +123,15 @@ static void cpus_are_told_apart_by_their_own_data(void)
 	}
 }
 
+static void an_address_space_ends_with_its_last_entry(void)
+{
+	u64 roots[] = { RAM_BASE + 10 * PAGE, RAM_BASE + 2 * PAGE };
+
+	EXPECT(has_every_root(roots, 2) && !has_every_root(roots, 1));
+	EXPECT(store(0, ATOMIC) == 2 && events[1].type == EVENT_END);
+	EXPECT(has_every_root(roots, 1));
+}
+
 int main(void)
 {
 	monitor_prepare(RAM_SIZE, 2);
@@ -118,5 +140,6 @@ int main(void)
 	a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged();
 	a_table_that_moves_takes_its_entries_from_the_old_place();
 	cpus_are_told_apart_by_their_own_data();
+	an_address_space_ends_with_its_last_entry();
 	return failures;
 }

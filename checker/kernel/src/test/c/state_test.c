@@ -164,6 +164,52 @@ static void saved_tags_are_found_in_an_xarray_with_a_cycle(void)
 	EXPECT(slots[0].entry == 7 && slots[0].saved_tags && slots[0].use == SLOT_FREE);
 }
 
+static u64 time_now;
+static int all_roots;
+
+static u64 clock_now(void)
+{
+	return time_now;
+}
+
+static int has_all_roots(const u64 *roots, int count)
+{
+	return all_roots;
+}
+
+u64 read_register(int which)
+{
+	return THREAD;
+}
+
+struct tables tables_of(int ttbr)
+{
+	return caller;
+}
+
+static int is_read_at_return(u64 pause)
+{
+	message_size = 0;
+	time_now += pause;
+	state_stored(0, 0);
+	state_returning(1, has_all_roots);
+	return message_size > 0;
+}
+
+static void a_users_program_is_read_while_its_other_threads_wait(void)
+{
+	boot("rcu_preempt");
+	state_follow_threads(clock_now);
+	EXPECT(!is_read_at_return(0));
+	all_roots = 1;
+	EXPECT(!is_read_at_return(0));
+	EXPECT(is_read_at_return(PAUSE_GROWTH));
+	state_entered(2);
+	EXPECT(!is_read_at_return(2 * PAUSE_GROWTH));
+	poke(THREAD + L(TASK_STATE), L(TASK_WAITS));
+	EXPECT(is_read_at_return(0));
+}
+
 int main(void)
 {
 	describe_kernel();
@@ -172,5 +218,6 @@ int main(void)
 	a_page_without_a_mapping_is_reported();
 	a_slot_without_an_entry_is_shmems_only_if_shmem_has_swapped();
 	saved_tags_are_found_in_an_xarray_with_a_cycle();
+	a_users_program_is_read_while_its_other_threads_wait();
 	return failures;
 }

@@ -7,13 +7,16 @@
 #define NULL ((void *)0)
 
 enum {
+	NR_dup3 = 24,
 	NR_fcntl = 25,
 	NR_ioctl = 29,
 	NR_mkdirat = 34,
 	NR_unlinkat = 35,
+	NR_umount2 = 39,
 	NR_mount = 40,
 	NR_ftruncate = 46,
 	NR_fallocate = 47,
+	NR_chdir = 49,
 	NR_openat = 56,
 	NR_close = 57,
 	NR_pipe2 = 59,
@@ -45,11 +48,13 @@ enum {
 	NR_rt_sigtimedwait = 137,
 	NR_setpriority = 140,
 	NR_reboot = 142,
+	NR_setsid = 157,
 	NR_prctl = 167,
 	NR_getpid = 172,
 	NR_gettid = 178,
 	NR_munmap = 215,
 	NR_mremap = 216,
+	NR_clone = 220,
 	NR_execve = 221,
 	NR_mmap = 222,
 	NR_fadvise = 223,
@@ -100,6 +105,7 @@ enum {
 	O_WRONLY = 1,
 	O_RDWR = 2,
 	O_CREAT = 0100,
+	O_NONBLOCK = 04000,
 	O_DIRECT = 0200000,
 	RWF_DONTCACHE = 0x80
 };
@@ -110,6 +116,8 @@ enum {
 	SEEK_DATA = 3,
 	SEEK_HOLE = 4,
 	MS_SYNC = 4,
+	MNT_DETACH = 2,
+	F_SETFL = 4,
 	F_ADD_SEALS = 1033,
 	F_SEAL_SHRINK = 2,
 	F_SEAL_WRITE = 8,
@@ -134,6 +142,7 @@ enum {
 	SA_SIGINFO = 4,
 	SA_NODEFER = 0x40000000,
 	SIG_BLOCK = 0,
+	SIG_SETMASK = 2,
 	SIGEV_THREAD_ID = 4,
 	WNOHANG = 1
 };

@@ -26,6 +26,8 @@
 
 #include "program.h"
 
+#include "command.h"
+
 /* The instruction does nothing, but the QEMU plugin sees it. The plugin ignores a message that is
  * being migrated. */
 static void exchange(struct message *message)
@@ -61,6 +63,7 @@ static void list_files(struct thread *self, const char *directory)
 void start(u64 *stack)
 {
 	struct thread *self = initialize(stack);
+	struct command command = {};
 
 	for (;;) {
 		self->message.result.value = page_size;
@@ -78,6 +81,12 @@ void start(u64 *stack)
 				list_files(self, shared->request.path);
 			else
 				send_file(self, shared->request.path);
+			break;
+		case REQUEST_EXECUTE:
+			start_command(self, &command, (long)shared->request.argument * MICROSECOND);
+			break;
+		case REQUEST_PROCEED:
+			continue_command(self, &command);
 			break;
 		case REQUEST_SCRIBBLE:
 			scribble_memory(shared->request.argument);

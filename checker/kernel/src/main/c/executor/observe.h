@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reports what a process or an administrator can see. The host decides what it means. */
 
-static void send_file(struct thread *self, const char *path)
+static void send_contents(struct thread *self, int fd)
 {
-	int fd = open(path, O_RDONLY);
 	long size;
 
 	while ((size = sys(read, fd, self->message.text, sizeof(self->message.text))) > 0)
 		send(self, MESSAGE_TEXT, size);
+}
+
+static void send_file(struct thread *self, const char *path)
+{
+	int fd = open(path, O_RDONLY);
+
+	send_contents(self, fd);
 	sys(close, fd);
 }
 

@@ -15,6 +15,7 @@
 
 enum {
 	SWAP_SIZE = 16 << 20,
+	COMMAND_SWAP_SIZE = 256 << 20,
 	TINY_SWAP_PAGES = 6,
 	/* The largest PMD that programs use: that of 16K pages. */
 	MAX_HUGE_PAGE = 32 << 20,
@@ -38,11 +39,17 @@ static u64 largest_range(void)
 	return pmd <= MAX_HUGE_PAGE ? 2 * pmd : 4 << 20;
 }
 
+/* Whether this guest is for a user's program. */
+static int has_command(void)
+{
+	return !sys(close, open("/" COMMAND_FILE, O_RDONLY));
+}
+
 static u32 swap_pages(int device)
 {
 	switch (device) {
 	case ARG_SWAP_ZRAM:
-		return 4 * largest_range() / page_size;
+		return (has_command() ? COMMAND_SWAP_SIZE : 4 * largest_range()) / page_size;
 	case ARG_SWAP_FILE:
 		return SWAP_FILE_SIZE / page_size;
 	case ARG_SWAP_ONE_SLOT:
@@ -572,6 +579,12 @@ static void prepare_system(void)
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);
+	/* Selftests expect the kernel's defaults. */
+	if (has_command()) {
+		echo(VM "mmap_min_addr", "32768");
+		echo(KSM "sleep_millisecs", "20");
+		echo(KSM "pages_to_scan", "100");
+	}
 	commit_memory();
 	read_number("/sys/class/zram-control/hot_add", "");
 	read_number("/sys/class/zram-control/hot_add", "");

@@ -56,6 +56,7 @@ struct table {
 static struct state {
 	u32 used;
 	u16 free;
+	u16 roots;
 	/* The page whose first bytes were cleared last. memset() may stop before its end. */
 	u64 clearing;
 	u16 asids[MAX_CPUS];
@@ -244,6 +245,7 @@ static void drop(struct table *table, int report)
 			link = &state->tables[*link].next;
 		*link = *link ? table->next : 0;
 	}
+	state->roots -= table->root == self;
 	table->next = state->free;
 	state->free = self;
 }
@@ -278,6 +280,7 @@ static struct table *follow(struct table model, int report)
 	table = &state->tables[self];
 	*table = model;
 	table->root = model.root ?: self;
+	state->roots += !model.root;
 	table->next = first_in_unit[unit_of(model.address)];
 	for (u64 at = 0; at < table->entries * sizeof(u64); at += 1 << UNIT_BITS)
 		first_in_unit[unit_of(model.address + at)] = self;
@@ -348,6 +351,7 @@ static void change(u64 address, u64 now, int atomic)
 	if (!table || (was == now && (atomic || !is_clean(now))))
 		return;
 	copy_of(table)[index] = now;
+	state_stored(va_of(table, index), table->shift == page_bits ? was : 0);
 	if ((was | now) & PTE_VALID)
 		report_store(table, index, was, now, atomic);
 	if (is_link(table, was) && is_link(table, now) && output_of(was) == output_of(now))
@@ -359,8 +363,13 @@ static void change(u64 address, u64 now, int atomic)
 		report_unlinked(table, index, was);
 	follow_link(table, index, 1);
 	/* The address space has ended, and its root will be freed. */
-	if (!now && table == &state->tables[table->root] && is_empty(table))
+	if (!now && table == &state->tables[table->root] && is_empty(table)) {
+		struct event event = located(EVENT_END);
+
+		event.asid = table->asid;
+		record(&event);
 		drop(table, 0);
+	}
 }
 
 static void report_fill(int type, u64 address, int all)
@@ -575,13 +584,34 @@ static void enter_address_space(int cpu)
 	}
 }
 
-static void on_eret(unsigned int cpu, void *unused)
+static int has_every_root(const u64 *roots, int count)
+{
+	int followed = 0;
+
+	while (count--)
+		followed += table_at(roots[count]) != NULL;
+	return followed == state->roots;
+}
+
+static int is_from_user_mode(void)
 {
 	enum {
 		MODE = 0xf
 	};
 
-	if (read_register(SPSR) & MODE)
+	return !(read_register(SPSR) & MODE);
+}
+
+/* The handler of a system call or a fault first reads ESR_EL1. */
+static void on_syndrome(unsigned int cpu, void *unused)
+{
+	if (state_follows_threads() && is_from_user_mode())
+		state_entered(current_thread());
+}
+
+static void on_eret(unsigned int cpu, void *unused)
+{
+	if (!is_from_user_mode())
 		return;
 	if (state->switched[current_cpu()])
 		enter_address_space(current_cpu());
@@ -590,6 +620,8 @@ static void on_eret(unsigned int cpu, void *unused)
 	origin.asid = state->asids[origin.cpu];
 	origin.thread = current_thread();
 	record(&origin);
+	if (state_follows_threads())
+		state_returning(origin.thread, has_every_root);
 }
 
 static cpu_callback *callback_for(u32 word)
@@ -601,6 +633,8 @@ static cpu_callback *callback_for(u32 word)
 		return on_dsb;
 	if ((word & 0xffffffc0) == 0xd5182000)
 		return on_ttbr;
+	if ((word & ~31U) == 0xd5385200)
+		return on_syndrome;
 	if (word == WFI)
 		return on_wfi;
 	if (word == 0xd69f03e0)

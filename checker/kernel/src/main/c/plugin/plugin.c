@@ -59,6 +59,8 @@ static void *scoreboard;
 static struct counters *counters;
 /* Instructions since the request began. */
 static u64 work;
+/* Those of all earlier requests. */
+static u64 earlier_work;
 /* Running totals, and their values when the latest call began. */
 static struct cost cost, cost_before;
 static int begun_call = NO_CALL;
@@ -140,6 +142,11 @@ static u64 call_time(void)
 	return work + counters->instructions - cost_before.instructions;
 }
 
+static u64 total_time(void)
+{
+	return earlier_work + work + counters->instructions;
+}
+
 /* In a race only the call that began last has a cost. */
 static void emit_cost(int call)
 {
@@ -162,6 +169,7 @@ static void finish_request(int type, const void *payload, int size)
 	reached_count = 0;
 	reported_count = 0;
 	emit(MESSAGE_WORK, 0, &work, sizeof(work));
+	earlier_work += work;
 	work = 0;
 	begun_call = NO_CALL;
 	state_forget();
@@ -206,8 +214,13 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 	switch (message->type) {
 	case MESSAGE_READY:
 		message->request = request;
+		if (request.type != REQUEST_PROCEED)
+			state_follow_threads(request.type == REQUEST_EXECUTE ? total_time : NULL);
 		if (request.type == REQUEST_READ && !strcmp(request.path, KERNEL_PAGE_TABLES))
 			emit_kernel_page_tables();
+		break;
+	case MESSAGE_WORK:
+		message->result.value = work;
 		break;
 	case MESSAGE_FETCH_SETTING:
 		message->setting = settings[message->index % (MAX_SETTINGS + 1)];

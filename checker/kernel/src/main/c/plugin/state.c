@@ -17,6 +17,12 @@ enum {
 	MAX_TASKS = 1024,
 	MAX_NODES = 1 << 16,
 	OFFSET_BITS = 48,
+	/* Bits of a task's state, as tracing shows them. */
+	STOPPED_OR_TRACED = 0xc,
+	DEAD = 0x80,
+	/* Each pause between readings is longer by so many instructions, so a short program gets
+	 * many readings and a long one pays little. */
+	PAUSE_GROWTH = 2000,
 	/* The low bits of an XArray's entry that points to a node. Small ones are markers. */
 	INTERNAL = 2,
 	MAX_MARKER = 4096
@@ -49,6 +55,19 @@ static struct folio {
 	long others;
 	int mapped_whole;
 } folios[MAX_FRAMES];
+
+/* Of a user's program. It is never saved in mid-run, so snapshots need none of this. */
+static struct {
+	u64 (*clock)(void);
+	u64 due, readings;
+	/* A sample of the entries that have changed since the last reading. */
+	u64 stores, addresses[MAX_ADDRESSES], old_ptes[MAX_ADDRESSES];
+	/* The threads that are in a system call or a fault. */
+	int threads;
+	struct entrant {
+		u64 thread, task;
+	} inside[MAX_TASKS];
+} program;
 
 void state_prepare(const char *argument)
 {
@@ -202,6 +221,8 @@ static int find_roots(u64 *roots)
 		int thread = counter(task + L(TASK_FLAGS)) & L(KERNEL_THREAD);
 		int known = 0;
 
+		if (program.clock && !mm && counter(task + L(TASK_STATE)) == DEAD)
+			thread = 1;
 		/* A process without an address space may still be tearing it down. */
 		if (++tasks > MAX_TASKS || (thread ? works_on_user_memory(task) : !mm))
 			return 0;
@@ -235,7 +256,8 @@ static int read_frame(struct frame *frame, struct folio *folio)
 		return 1;
 	if (!mapping && !large && !cached) {
 		frame->flags = 1 << FRAME_OWNERLESS;
-		return 1;
+		/* A user's program also maps the vDSO and the rings of io_uring. */
+		return !program.clock || counter(page + L(PAGE_MAPCOUNT)) < 0;
 	}
 	if (!mapping || !(has(head, L(PG_LRU)) || has(head, L(PG_SWAPBACKED))))
 		return 0;
@@ -443,6 +465,80 @@ void state_after_step(void)
 	}
 	emit(MESSAGE_STATE, first_call, message, end - message);
 	state_forget();
+}
+
+void state_follow_threads(u64 (*clock)(void))
+{
+	program.clock = L(INIT_TASK) ? clock : NULL;
+	program.due = program.readings = program.stores = program.threads = 0;
+}
+
+int state_follows_threads(void)
+{
+	return program.clock != NULL;
+}
+
+void state_entered(u64 thread)
+{
+	if (program.threads == MAX_TASKS)
+		program.clock = NULL;
+	else
+		program.inside[program.threads++] =
+			(struct entrant){ thread, read_register(SP_EL0) };
+}
+
+/* Reservoir sampling, with a hash for a random number. */
+void state_stored(u64 va, u64 old_pte)
+{
+	u64 at = program.stores;
+
+	if (!program.clock)
+		return;
+	if (program.stores++ >= MAX_ADDRESSES)
+		at = ((at + program.readings) * 0x9e3779b97f4a7c15 >> 32) % program.stores;
+	if (at < MAX_ADDRESSES) {
+		program.addresses[at] = va;
+		program.old_ptes[at] = old_pte;
+	}
+}
+
+/* Returns whether no other thread is in the middle of its work in the kernel. */
+static int leave_kernel(u64 thread)
+{
+	int at_rest = 1;
+
+	for (int i = program.threads; i--;) {
+		struct entrant *one = &program.inside[i];
+		long state = one->thread == thread ? DEAD : counter(one->task + L(TASK_STATE));
+
+		if (state == DEAD)
+			*one = program.inside[--program.threads];
+		else if (!(state & (L(TASK_WAITS) | STOPPED_OR_TRACED)))
+			at_rest = 0;
+	}
+	return at_rest;
+}
+
+void state_returning(u64 thread, int (*complete)(const u64 *roots, int count))
+{
+	static u64 roots[MAX_TASKS];
+
+	kernel = *kernel_tables();
+	if (!leave_kernel(thread) || !program.stores || program.clock() < program.due)
+		return;
+	program.due = program.clock() + ++program.readings * PAUSE_GROWTH;
+	/* An address space outlives its process while another thread or the kernel uses it. */
+	if (!complete(roots, find_roots(roots)))
+		return;
+	user = tables_of(TTBR0);
+	for (u64 i = 0; i < program.stores && i < MAX_ADDRESSES; i++) {
+		addresses[address_count++] = program.addresses[i];
+		if (!is_present(program.old_ptes[i]))
+			add_slot(swap_entry_in(program.old_ptes[i]), MAX_FRAMES);
+	}
+	program.stores = 0;
+	first_call = program.readings;
+	state_after_step();
 }
 
 void state_forget(void)

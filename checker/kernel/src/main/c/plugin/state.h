@@ -12,6 +12,21 @@ void state_before_call(int call, const struct tables *caller, const struct range
 /* Sends the state, if a call has begun since the last time. */
 void state_after_step(void);
 
+/* A user's program announces no calls, so its state is read at returns to user space. The clock
+ * counts instructions; NULL ends this. */
+void state_follow_threads(u64 (*clock)(void));
+int state_follows_threads(void);
+
+/* A thread has begun a system call or a fault. */
+void state_entered(u64 thread);
+
+/* An entry for this address has changed. old_pte is 0 at upper levels. */
+void state_stored(u64 va, u64 old_pte);
+
+/* Sends the state, if one is due and the kernel is at rest. complete tells whether some roots
+ * include every address space that has run and still exists. */
+void state_returning(u64 thread, int (*complete)(const u64 *roots, int count));
+
 /* For a step that does not end. */
 void state_forget(void);
 

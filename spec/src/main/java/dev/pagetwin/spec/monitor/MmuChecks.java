@@ -21,15 +21,33 @@ public final class MmuChecks {
      * @param bbmLevel the field BBM of {@code ID_AA64MMFR2_EL1}
      */
     public static MmuChecks of(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
-        MmuChecks checks = new MmuChecks(granted);
-        Tlb tlb = new Tlb(checks, bbmLevel);
-        TagExposure tags = new TagExposure(checks);
-        for (MmuEvent event : events) {
-            tlb.apply(event);
-            tags.apply(event);
+        Feed feed = new Feed(bbmLevel, granted);
+        feed.apply(events);
+        feed.tlb.end();
+        return feed.checks;
+    }
+
+    /** Takes the events of a long run in pieces, and keeps only those that a later breach could name. */
+    public static final class Feed {
+        private final MmuChecks checks;
+        private final Tlb tlb;
+        private final TagExposure tags;
+
+        /** See {@link MmuChecks#of}. */
+        public Feed(int bbmLevel, Set<Exemption> granted) {
+            checks = new MmuChecks(granted);
+            tlb = new Tlb(checks, bbmLevel);
+            tags = new TagExposure(checks);
         }
-        tlb.end();
-        return checks;
+
+        /** Returns the checks of all events so far. */
+        public MmuChecks apply(List<MmuEvent> events) {
+            for (MmuEvent event : events) {
+                tlb.apply(event);
+                tags.apply(event);
+            }
+            return checks;
+        }
     }
 
     /** In the order in which they became certain. */

@@ -66,6 +66,9 @@ public sealed interface MmuEvent {
     /** A thread returned to user space. */
     record Returned(int asid, long thread) implements MmuEvent {}
 
+    /** An address space has lost its last page table, and never runs again. */
+    record Ended(int asid) implements MmuEvent {}
+
     /** No thread could run, so none was merely preempted before its flush. */
     record Idle() implements MmuEvent {}
 

@@ -15,6 +15,9 @@ final class StaleTranslation {
     /** The first time that nothing ran while a TLB could hold it, or null. */
     MmuEvent.@Nullable Idle idle;
 
+    /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
+    boolean restored;
+
     /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
     private int orderedOn;
 
@@ -27,6 +30,10 @@ final class StaleTranslation {
     StaleTranslation(Stored store, Descriptor held) {
         this.store = store;
         this.held = held;
+    }
+
+    boolean sawTlbi() {
+        return closest != null;
     }
 
     void invalidate(Invalidated tlbi) {

@@ -5,7 +5,9 @@ import dev.pagetwin.spec.monitor.MmuEvent.Returned;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -23,6 +25,9 @@ final class TagExposure {
     /** By frame: the store that has given access to its tags. */
     private final Map<Long, Stored> exposed = new HashMap<>();
 
+    /** By thread: the frames that it has put into those maps. */
+    private final Map<Long, Set<Long>> touched = new HashMap<>();
+
     TagExposure(MmuChecks checks) {
         this.checks = checks;
     }
@@ -32,19 +37,28 @@ final class TagExposure {
             store(store);
         } else if (event instanceof Filled fill) {
             newData.put(fill.frame(), fill);
+            touch(fill.thread(), fill.frame());
             exposed.remove(fill.frame());
         } else if (event instanceof TagsFilled tags) {
             newTags.put(tags.frame(), tags);
+            touch(tags.thread(), tags.frame());
             newData.remove(tags.frame());
             Stored early = exposed.remove(tags.frame());
             if (early != null && tags.all() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
                 checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
             }
         } else if (event instanceof Returned back) {
-            newData.values().removeIf(fill -> fill.thread() == back.thread());
-            newTags.values().removeIf(tags -> tags.thread() == back.thread());
-            exposed.values().removeIf(store -> store.thread() == back.thread());
+            for (Long frame : touched.getOrDefault(back.thread(), Set.of())) {
+                newData.computeIfPresent(frame, (any, fill) -> fill.thread() == back.thread() ? null : fill);
+                newTags.computeIfPresent(frame, (any, tags) -> tags.thread() == back.thread() ? null : tags);
+                exposed.computeIfPresent(frame, (any, store) -> store.thread() == back.thread() ? null : store);
+            }
+            touched.remove(back.thread());
         }
+    }
+
+    private void touch(long thread, long frame) {
+        touched.computeIfAbsent(thread, any -> new HashSet<>()).add(frame);
     }
 
     private boolean isZeroPage(@Nullable Descriptor pte) {
@@ -72,6 +86,7 @@ final class TagExposure {
                     MmuRule.TAGS_BEFORE_MAPPING,
                     untagged ? new Breach(MmuRule.TAGS_BEFORE_MAPPING, store, null, null, fill) : null);
             exposed.put(now.frame() + i, store);
+            touch(store.thread(), now.frame() + i);
         }
     }
 }

@@ -7,8 +7,11 @@ import dev.pagetwin.spec.monitor.MmuEvent.Returned;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -21,15 +24,17 @@ final class Tlb {
 
     private final MmuChecks checks;
     private final int bbmLevel;
-    private final List<StaleTranslation> stale = new ArrayList<>();
+
+    /** By ASID. None is empty. */
+    private final Map<Integer, StaleTranslations> stale = new LinkedHashMap<>();
 
     /** The threads that have made a translation stale since they left user space. */
     private final Set<Long> owing = new HashSet<>();
 
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
-    private final List<Breach> ifAlive = new ArrayList<>();
+    /** By ASID. These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
+    private final Map<Integer, List<Breach>> ifAlive = new LinkedHashMap<>();
 
     Tlb(MmuChecks checks, int bbmLevel) {
         this.checks = checks;
@@ -40,10 +45,10 @@ final class Tlb {
         if (event instanceof Stored store) {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
-            stale.forEach(one -> one.invalidate(tlbi));
-            ifAlive.removeIf(breach -> tlbi.names(breach.store().entry()) && checks.add(breach));
+            stale.values().forEach(space -> space.invalidate(tlbi));
+            confirm(tlbi.asid(), breach -> tlbi.names(breach.store().entry()));
         } else if (event instanceof Barrier dsb) {
-            stale.removeIf(one -> one.await(dsb));
+            drain(dsb, one -> one.await(dsb));
         } else if (event instanceof Filled fill) {
             reuse(fill, fill.frame(), 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
@@ -51,7 +56,9 @@ final class Tlb {
         } else if (event instanceof Returned back) {
             leaveKernel(back);
         } else if (event instanceof MmuEvent.Idle idle) {
-            stale.forEach(one -> one.idle = one.idle == null ? idle : one.idle);
+            stale.values().forEach(space -> space.idle(idle));
+        } else if (event instanceof MmuEvent.Ended ended) {
+            end(ended.asid());
         }
     }
 
@@ -65,17 +72,22 @@ final class Tlb {
             Breach breach = safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null);
             checks.expect(MmuRule.NO_LOST_DIRTY_BIT, now == null ? null : breach);
             if (breach != null && now == null) {
-                ifAlive.add(breach);
+                suspect(breach);
             }
         }
         if (was != null && !standsFor(was, now)) {
-            stale.add(new StaleTranslation(store, was));
+            stale.computeIfAbsent(store.entry().asid(), any -> new StaleTranslations())
+                    .add(new StaleTranslation(store, was));
             owing.add(store.thread());
         }
         if (now != null) {
-            stale.removeIf(
-                    one -> one.store != store && one.store.entry().equals(store.entry()) && standsFor(one.held, now));
-            checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(store, now));
+            StaleTranslations space = stale.get(store.entry().asid());
+            List<StaleTranslation> near = space == null ? List.of() : space.near(store.entry());
+            for (StaleTranslation one : near) {
+                one.restored = one.restored
+                        || one.store != store && one.store.entry().equals(store.entry()) && standsFor(one.held, now);
+            }
+            checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(near, store, now));
         }
     }
 
@@ -87,9 +99,10 @@ final class Tlb {
                         || held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
     }
 
-    private @Nullable Breach conflict(Stored store, Descriptor made) {
-        for (StaleTranslation one : stale) {
-            if (one.conflictsWith(store.entry(), made)
+    private @Nullable Breach conflict(List<StaleTranslation> near, Stored store, Descriptor made) {
+        for (StaleTranslation one : near) {
+            if (!one.restored
+                    && one.conflictsWith(store.entry(), made)
                     && !(bbmLevel >= BBM_WITHOUT_ABORTS && one.differsOnlyInSize(store.entry(), made))
                     && !(one.store.thread() != store.thread()
                             && one.store.now() == null
@@ -102,34 +115,57 @@ final class Tlb {
 
     private void reuse(MmuEvent event, long frame, long frames) {
         checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
-        for (StaleTranslation one : stale) {
-            if (one.aloneReaches(frame, frames)) {
-                ifAlive.add(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
+        for (StaleTranslations space : stale.values()) {
+            for (StaleTranslation one : space.reaching(frame, frames)) {
+                if (!one.restored && one.aloneReaches(frame, frames)) {
+                    suspect(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
+                }
             }
         }
     }
 
     private void leaveKernel(Returned back) {
-        ifAlive.removeIf(breach -> breach.store().entry().asid() == back.asid() && checks.add(breach));
+        confirm(back.asid(), any -> true);
         userThreads.add(back.thread());
-        // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
-        stale.removeIf(one -> one.idle != null
-                && one.store.entry().asid() == back.asid()
-                && !userThreads.contains(one.store.thread())
-                && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, one.idle)));
         if (owing.remove(back.thread())) {
             checks.expect(MmuRule.NO_STALE_TRANSLATION, null);
-            stale.removeIf(one ->
-                    one.store.thread() == back.thread() && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, back)));
         }
+        drain(back, one -> {
+            // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
+            MmuEvent due = one.store.thread() == back.thread()
+                    ? back
+                    : one.store.entry().asid() == back.asid() && !userThreads.contains(one.store.thread())
+                            ? one.idle
+                            : null;
+            return due != null && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, due));
+        });
+    }
+
+    private void drain(MmuEvent event, Predicate<StaleTranslation> ends) {
+        if (!stale.isEmpty()) {
+            stale.values().removeIf(space -> space.drain(event, ends));
+        }
+    }
+
+    private void suspect(Breach breach) {
+        ifAlive.computeIfAbsent(breach.store().entry().asid(), any -> new ArrayList<>())
+                .add(breach);
+    }
+
+    private void confirm(int asid, Predicate<Breach> shown) {
+        List<Breach> suspects = ifAlive.get(asid);
+        if (suspects != null) {
+            suspects.removeIf(breach -> shown.test(breach) && checks.add(breach));
+        }
+    }
+
+    private void end(int asid) {
+        confirm(asid, any -> !checks.exempts(Exemption.DEAD_ASID));
+        ifAlive.remove(asid);
     }
 
     /** After the last event. */
     void end() {
-        for (Breach breach : ifAlive) {
-            if (!checks.exempts(Exemption.DEAD_ASID)) {
-                checks.add(breach);
-            }
-        }
+        List.copyOf(ifAlive.keySet()).forEach(this::end);
     }
 }

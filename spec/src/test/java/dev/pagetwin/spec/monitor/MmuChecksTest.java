@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class MmuChecksTest {
     private static final int ANY = Invalidated.ANY;
@@ -231,6 +232,39 @@ class MmuChecksTest {
                 CLEAR,
                 new Filled(1024, OTHER),
                 new Returned(8, OTHER));
+    }
+
+    @Test
+    void aReusedAsidDoesNotReviveAnAddressSpace() {
+        needs(
+                Exemption.DEAD_ASID,
+                MmuRule.NO_REUSE_BEFORE_FLUSH,
+                CLEAR,
+                new Filled(1024, OTHER),
+                new MmuEvent.Ended(7),
+                new Returned(7, OTHER));
+    }
+
+    /** With a scan at each event this takes minutes. */
+    @Test
+    @Timeout(30)
+    void findsOneAmongManyStaleTranslations() {
+        MmuChecks.Feed feed = new MmuChecks.Feed(2, Set.of());
+        Invalidated foreign = new Invalidated(8, 0, 1, ANY, false, false, 0);
+        for (int i = 0; i < 100_000; i++) {
+            feed.apply(List.of(
+                    store(new Entry(7, i, 1, 16), page(512 + i, "dirty"), i % 2 == 0 ? null : page(512 + i, ""))));
+        }
+        for (int i = 0; i < 100_000; i++) {
+            feed.apply(List.of(new Filled(0, OTHER), foreign, FULL, new Returned(8, OTHER)));
+        }
+        assertThat(feed.apply(List.of(OTHER_FRAME, new MmuEvent.Recycled(1024, 2), new Returned(7, OTHER)))
+                        .breaches())
+                .allMatch(breach -> breach.store().equals(CLEAR) && breach.shortfall() == Shortfall.OTHER_ASID)
+                .extracting(Breach::rule)
+                .containsExactly(MmuRule.BREAK_BEFORE_MAKE, MmuRule.NO_REUSE_BEFORE_FLUSH);
+        Invalidated allButOne = new Invalidated(7, 1, 100_000, ANY, false, false, 0);
+        assertThat(feed.apply(List.of(allButOne, FULL, BACK)).breaches()).hasSize(3);
     }
 
     @Test

@@ -123,7 +123,8 @@ final class CheckCommand extends Command {
                 RandomCheck.Settings settings =
                         new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
                 return kernel
-                        ? target.openKernel(this, context, settings, cluster).check(own, context)
+                        ? target.openKernel(this, context, settings, cluster)
+                                .check(target.compile(own, this, context), context)
                         : target.open(this, context, settings, null).check(context);
             }
         });

@@ -24,12 +24,14 @@ import picocli.CommandLine.Parameters;
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
                 + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
+                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments. "
                 + "--fail-under is 0 unless you give it.",
         footer = {
             "",
             "Examples:",
             "  pagetwin run --kernel 6.12 mremap.litmus",
-            "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus"
+            "  pagetwin run --linux linux --patch series.mbox counterexamples/litmus",
+            "  pagetwin run --linux linux tools/testing/selftests/mm/cow 'mine.c -n 3'"
         })
 final class RunCommand extends Command {
     @Parameters(
@@ -82,7 +84,7 @@ final class RunCommand extends Command {
                 threads,
                 out,
                 context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
-                        .run(tests, context));
+                        .run(target.compile(tests, this, context), context));
     }
 
     @Override

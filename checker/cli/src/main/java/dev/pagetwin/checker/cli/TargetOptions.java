@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.linux.options.KernelOptions;
 import dev.pagetwin.checker.linux.options.LinuxOptions;
+import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
@@ -116,7 +119,21 @@ final class TargetOptions {
         if (files.contains(Path.of("-")) && Path.of("-").equals(design.patch())) {
             throw new BadInput("--patch: found -, expected a file when standard input holds the test");
         }
-        return UserTests.read(files, exhaustive);
+        return UserTests.read(files, exhaustive, design.tree());
+    }
+
+    /** With {@code --linux}, programs are compiled later, when the series has been read. */
+    UserTests compile(UserTests tests, Command command, RunContext context) {
+        if (!kernel.given()) {
+            return tests;
+        }
+        Setup setup = kernel.setup(cache.cache(), command, context.progress());
+        try {
+            return tests.compile(
+                    new ProgramBuilder(setup, cache.cache().root(), null, Overlay.NONE, context.progress()));
+        } catch (SetupException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
     }
 
     /** A question may be about a small part of a series, so it needs no coverage unless the user asks for it. */

@@ -143,6 +143,22 @@ public final class Setup {
         return locked(this::compiler);
     }
 
+    /** A sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist. */
+    public Path libc() {
+        return locked(() -> {
+            Path directory = cache.root().resolve("libc");
+            if (!Files.exists(directory) && Apt.available()) {
+                List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
+                reportFetched(
+                        "libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, cache.scratch(), (root, to) -> {
+                            Files.move(root.resolve("usr"), to.resolve("usr"));
+                            Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
+                        }));
+            }
+            return directory;
+        });
+    }
+
     /** Names, in one {@link SetupException}, all that the user must install to build and boot a kernel. */
     public void checkHost() {
         require(locked(this::missingForBuilds));

@@ -13,6 +13,7 @@ import dev.pagetwin.spec.monitor.MmuEvent.TagsFilled;
 import dev.pagetwin.spec.monitor.MmuRule;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -26,25 +27,25 @@ public final class BreachReport {
     public record Event(String what, String table, String tlb) {}
 
     private final Breach breach;
-    private final MmuTrace trace;
+    private final Function<MmuEvent, MmuTrace.Origin> origins;
     private final Symbols symbols;
     private final int pageSize;
     private final List<String> lines = new ArrayList<>();
     private int count;
 
-    private BreachReport(Breach breach, MmuTrace trace, Symbols symbols) {
+    private BreachReport(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
         this.breach = breach;
-        this.trace = trace;
+        this.origins = origins;
         this.symbols = symbols;
-        this.pageSize = trace.origin(breach.store()).pageSize();
+        this.pageSize = origins.apply(breach.store()).pageSize();
     }
 
     /** It is named by the rule, and by the function of the store that is at fault. */
-    static Failure of(Breach breach, MmuTrace trace, Symbols symbols) {
-        BreachReport report = new BreachReport(breach, trace, symbols);
-        MmuTrace.Origin store = trace.origin(breach.store());
+    static Failure of(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
+        BreachReport report = new BreachReport(breach, origins, symbols);
+        MmuTrace.Origin store = origins.apply(breach.store());
         MmuEvent other = breach.other();
-        int last = other == null ? store.call() : trace.origin(other).call();
+        int last = other == null ? store.call() : origins.apply(other).call();
         return new Failure(
                 Failure.Kind.BREACH,
                 breach.rule().title() + " in " + symbols.function(store.stack()[0]),
@@ -113,7 +114,7 @@ public final class BreachReport {
 
     private void event(@Nullable MmuEvent event, String what, String table, String tlb) {
         lines.addAll(List.of(++count + ". " + what, TABLE + table, TLB + tlb));
-        long[] stack = event == null ? new long[0] : trace.origin(event).stack();
+        long[] stack = event == null ? new long[0] : origins.apply(event).stack();
         for (int i = 0; i < stack.length; i++) {
             // The link register names the caller only in a function that has no frame.
             boolean repeated = i == 1

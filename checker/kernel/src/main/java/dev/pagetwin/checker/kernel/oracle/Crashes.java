@@ -12,7 +12,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Crashes {
     private static final int MAX_LINES = 60;
     private static final Pattern REPORT = Pattern.compile(
-            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle|Internal error|Kernel panic|UBSAN:|pagealloc: "
+            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic|UBSAN:|pagealloc: "
                     + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
@@ -46,10 +46,15 @@ final class Crashes {
 
     /** The first crash, or null. {@code symbolize} turns return addresses into lines of {@code function+0xoffset}. */
     static @Nullable Failure find(Trace trace, int call, Function<long[], String> symbolize) {
-        Matcher report = REPORT.matcher(trace.console());
+        return find(trace, trace.console(), call, symbolize);
+    }
+
+    /** The same with a console that has begun before the trace. */
+    static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
+        Matcher report = REPORT.matcher(console);
         if (report.find()) {
             String line = String.valueOf(report.group(1)).replaceFirst(" CPU: \\d+ PID: \\d+", "");
-            String text = trace.console().substring(report.start());
+            String text = console.substring(report.start());
             String detail = text.lines()
                     .takeWhile(one -> !one.contains("[ end trace"))
                     .filter(one -> !one.matches("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*"))
@@ -59,7 +64,7 @@ final class Crashes {
             return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
         }
         if (trace.end() != Trace.End.STALLED) {
-            return stackDump(trace.console(), call);
+            return stackDump(console, call);
         }
         boolean spins = trace.stack().length > 0;
         String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");

@@ -400,7 +400,7 @@ public final class Runner implements AutoCloseable {
         return reading;
     }
 
-    private List<Failure> leaks(Map<String, Long> growth) {
+    List<Failure> leaks(Map<String, Long> growth) {
         int pageSize = vm().pageSize();
         return LeakCounter.all(pageSize).stream()
                 .filter(counter -> growth.containsKey(counter.name()))
@@ -449,7 +449,9 @@ public final class Runner implements AutoCloseable {
         trace.addCoverageTo(coverage);
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
         List<Breach> breaches = monitoring.rules().breaches();
-        return crash != null || breaches.isEmpty() ? crash : BreachReport.of(breaches.get(0), trace.mmu(), symbols());
+        return crash != null || breaches.isEmpty()
+                ? crash
+                : BreachReport.of(breaches.get(0), trace.mmu()::origin, symbols());
     }
 
     /** Reads a file in the initial state. Whatever the kernel reports meanwhile is a {@link Crash}. */
@@ -469,7 +471,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /** It may leave the VM in another state, so it is only for failures that count as a crash. */
-    private Symbols symbols() {
+    Symbols symbols() {
         Symbols known = symbols;
         if (known == null) {
             reset(setup);

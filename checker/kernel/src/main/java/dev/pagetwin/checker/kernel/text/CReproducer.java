@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host.
  */
 public final class CReproducer {
-    private static final Pattern INCLUDE = Pattern.compile("#include \"(?!protocol)(.*)\"");
+    private static final Pattern INCLUDE = Pattern.compile("#include \"(?!protocol|command)(.*)\"");
     private static final String LICENSE = "// SPDX-License-Identifier: Apache-2.0\n";
     /** The only other report that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";

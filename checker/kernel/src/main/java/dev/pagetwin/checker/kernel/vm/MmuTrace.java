@@ -57,8 +57,12 @@ public final class MmuTrace {
 
     /** The specification's judgement. */
     public MmuChecks check(Set<Exemption> granted) {
-        return MmuChecks.of(
-                events, messages.isEmpty() ? 0 : messages.get(0).bytes.get(BBM_LEVEL), granted);
+        return MmuChecks.of(events, bbmLevel(), granted);
+    }
+
+    /** The CPU's level of FEAT_BBM; 0 if there is no event. */
+    public int bbmLevel() {
+        return messages.isEmpty() ? 0 : messages.get(0).bytes.get(BBM_LEVEL);
     }
 
     public List<MmuEvent> events() {
@@ -67,10 +71,14 @@ public final class MmuTrace {
 
     /** Of this very object, since equal events may differ in it. */
     public Origin origin(MmuEvent event) {
-        int index = IntStream.range(0, events.size())
+        return origin(IntStream.range(0, events.size())
                 .filter(i -> events.get(i) == event)
                 .findFirst()
-                .orElseThrow();
+                .orElseThrow());
+    }
+
+    /** Of the event with this index in {@link #events}. */
+    public Origin origin(int index) {
         Message message = messages.stream()
                 .filter(one -> one.firstEvent <= index)
                 .reduce((earlier, later) -> later)
@@ -105,6 +113,7 @@ public final class MmuTrace {
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
             case RETURN -> new MmuEvent.Returned(asid, thread);
+            case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
             case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);

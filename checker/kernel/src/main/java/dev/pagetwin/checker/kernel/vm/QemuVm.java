@@ -187,6 +187,17 @@ final class QemuVm implements Vm {
         return betweenPrograms(Protocol.read(path));
     }
 
+    @Override
+    public Trace execute(int delay) {
+        return betweenPrograms(Protocol.request(Request.EXECUTE, delay));
+    }
+
+    @Override
+    public Trace proceed() {
+        // Nothing is saved in mid-run, so there is no need to remember each slice.
+        return guest.exchange(Protocol.request(Request.PROCEED, 0), new Trace());
+    }
+
     private Trace betweenPrograms(byte[] request) {
         if (state.pause() != null) {
             throw new IllegalStateException("a program is paused");

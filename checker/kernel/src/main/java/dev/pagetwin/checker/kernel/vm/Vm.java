@@ -74,6 +74,15 @@ public interface Vm extends AutoCloseable {
      */
     Trace runTo(Program program, int calls, boolean profile);
 
+    /** Starts the user's program that {@link Protocol#COMMAND_FILE} names, after so many microseconds. */
+    Trace execute(int delay);
+
+    /**
+     * Lets that program run for some million instructions. The trace's text is its output. The last trace has a
+     * completion of call 0, whose result is the wait status, or negative after {@link Protocol#COMMAND_SECONDS}.
+     */
+    Trace proceed();
+
     /** Lets the kernel finish deferred work and drain its caches. */
     Trace settle();
 

@@ -89,6 +89,11 @@ public record VmConfig(
         return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }
 
+    /** With another initramfs, and this much more memory in each node. */
+    public VmConfig enlarged(Path initramfs, int more) {
+        return new VmConfig(host, image, initramfs, megabytes + more, cpus, parameters, changedCode, settings, layout);
+    }
+
     public VmConfig withSettings(List<Setting> settings) {
         return new VmConfig(host, image, initramfs, megabytes, cpus, parameters, changedCode, settings, layout);
     }

@@ -74,6 +74,8 @@ public final class FakeVm implements Vm {
 
     private static final State INITIAL = new State(Map.of(), Set.of(), false);
 
+    private int slices;
+
     private final FakeKernel kernel;
     private State state = INITIAL;
     private State saved = INITIAL;
@@ -393,6 +395,26 @@ public final class FakeVm implements Vm {
     @Override
     public Trace read(String path) {
         return answerRead(path).trace();
+    }
+
+    /** A user's program is an mmap in its first slice, a munmap in its second, and then passes. */
+    @Override
+    public Trace execute(int delay) {
+        slices = 0;
+        return new Trace();
+    }
+
+    @Override
+    public Trace proceed() {
+        Trace calls = run(Program.parse(slices++ == 0 ? "setup; mmap" : "setup; munmap"), false);
+        Answer answer = new Answer();
+        answer.send("ok " + slices + "\n");
+        answer.send(Protocol.Message.WORK, 0, 1000);
+        answer.console.append(calls.console());
+        if (slices == 2) {
+            answer.send(Protocol.Message.RESULT, 0, 0, 0, 0, 0);
+        }
+        return answer.trace();
     }
 
     @Override

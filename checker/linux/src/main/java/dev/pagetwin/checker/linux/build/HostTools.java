@@ -25,12 +25,17 @@ final class HostTools {
 
     /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one does not work. */
     static Sandbox addTo(Sandbox sandbox, Path scratch) {
+        Sandbox all = visibleIn(sandbox);
+        trial(all, scratch);
+        return all;
+    }
+
+    static Sandbox visibleIn(Sandbox sandbox) {
         Sandbox all = sandbox;
         for (String name : HostPackages.KBUILD) {
             Path program = Subprocess.onPath(name);
             all = program == null ? all : all.running(program);
         }
-        trial(all, scratch);
         return all;
     }
 

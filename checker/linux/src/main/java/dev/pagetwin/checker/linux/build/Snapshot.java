@@ -119,7 +119,7 @@ final class Snapshot {
                         && BUILD_FILES.stream().anyMatch(file -> Files.exists(top.resolve(file)));
     }
 
-    private static boolean isProduct(String path, Map<String, String> all) {
+    static boolean isProduct(String path, Map<String, String> all) {
         int start = path.lastIndexOf('/') + 1;
         String name = path.substring(start);
         return name.startsWith(".")

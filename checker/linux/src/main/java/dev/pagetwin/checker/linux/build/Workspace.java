@@ -268,7 +268,7 @@ record Workspace(BuildCache cache, Path directory) {
         return file;
     }
 
-    private static void write(Path file, Overlay.Entry entry) throws IOException {
+    static void write(Path file, Overlay.Entry entry) throws IOException {
         // A dangling link may still be here.
         Files.deleteIfExists(file);
         if (entry.kind() == Overlay.Kind.SYMLINK) {

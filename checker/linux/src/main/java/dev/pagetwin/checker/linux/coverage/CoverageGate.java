@@ -143,6 +143,9 @@ public record CoverageGate(int failUnder) {
         if (!options.isEmpty()) {
             add(lines, "", "To build code that the config leaves out: --config FILE with " + options);
         }
+        if (!report.gaps().isEmpty()) {
+            lines.add("To run it with your own litmus test, C file or selftest: --run FILE");
+        }
         lines.add("To accept untested code: --fail-under 0");
         return String.join("\n", lines);
     }

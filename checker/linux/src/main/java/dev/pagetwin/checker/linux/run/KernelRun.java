@@ -155,6 +155,12 @@ final class KernelRun {
                 .toList();
     }
 
+    /** Whether a kernel without a base is known to have every failure with this title. */
+    boolean lists(String title) {
+        return base == null
+                && baseline.stream().anyMatch(known -> known.toString().equals(title));
+    }
+
     KernelTarget target() {
         return target;
     }

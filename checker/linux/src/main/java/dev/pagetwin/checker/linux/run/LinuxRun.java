@@ -70,6 +70,7 @@ final class LinuxRun implements AutoCloseable {
     private final KernelSummary summary;
     private final CoverageGate gate;
     private final Series series;
+    private final UserTests tests;
     private final LinuxKernels kernels;
     private final boolean ownsKernels;
     private final @Nullable Build baseBuild;
@@ -94,7 +95,7 @@ final class LinuxRun implements AutoCloseable {
     private record Base(Build build, VmConfig vm, Runner runner, PatchCoverage reversed) {}
 
     /** What the searches have found and run so far. */
-    private record Findings(List<TestResult> tests, BitSet ran, List<Program> samples) {}
+    private record Findings(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples) {}
 
     /** What a command does for changed lines that its own programs have not run. */
     private enum Mode {
@@ -105,13 +106,13 @@ final class LinuxRun implements AutoCloseable {
         REPLAY
     }
 
-    /** Applies and builds the series, so that bad input is reported before anything boots. */
-    LinuxRun(LinuxTarget target, RunContext given) {
+    /** Applies and builds the series, so that bad input is reported before anything boots. With {@code selftests}, those of the series join the tests. */
+    LinuxRun(LinuxTarget target, UserTests named, boolean selftests, RunContext given) {
         this.target = target;
         this.request = target.request();
         summary = new KernelSummary();
         values = KnobValues.NONE;
-        all = new Findings(new ArrayList<>(), new BitSet(), new ArrayList<>());
+        all = new Findings(new ArrayList<>(), new BitSet(), new BitSet(), new ArrayList<>());
         gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
         kernels = new LinuxKernels(target, series, given);
@@ -125,6 +126,7 @@ final class LinuxRun implements AutoCloseable {
         if (patches == 0 && request.noFunctionalChange()) {
             throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
         }
+        tests = Selftests.compile(named, selftests, target, series, given, summary);
         ownsKernels = true;
         BuiltSeries built = kernels.buildSeries(given, summary);
         Build base = built.base();
@@ -157,6 +159,7 @@ final class LinuxRun implements AutoCloseable {
         indexBudget = first.indexBudget;
         gate = first.gate;
         series = first.series;
+        tests = first.tests;
         kernels = first.kernels;
         ownsKernels = false;
         baseBuild = first.baseBuild;
@@ -188,7 +191,7 @@ final class LinuxRun implements AutoCloseable {
         return values.in(kernels.vm(build));
     }
 
-    KernelReport run(UserTests tests) {
+    KernelReport run() {
         if (series.patches().isEmpty()) {
             return alone(run -> tests.run(run, built(null), 1), UserTests.PASSED);
         }
@@ -201,10 +204,11 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private UserTests.Built built(@Nullable PatchCoverage coverage) {
-        return new UserTests.Built(stacks, coverage, request.noFunctionalChange(), kernels.sources(stacks, baseBuild));
+        return new UserTests.Built(
+                stacks, coverage, request.noFunctionalChange(), kernels.sources(stacks, baseBuild), all.ranOnBase());
     }
 
-    KernelReport check(UserTests tests) {
+    KernelReport check() {
         if (series.patches().isEmpty()) {
             return alone(run ->
                     tests.before(run, built(null), () -> new KernelSearch(run).check(tree(null, ran -> false))));
@@ -217,7 +221,7 @@ final class LinuxRun implements AutoCloseable {
                         && coverage.changedCode().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
             if (!tests.isEmpty()) {
-                return run(tests);
+                return run();
             }
             summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
@@ -548,6 +552,7 @@ final class LinuxRun implements AutoCloseable {
         CoverageReport added = coverage.measure(all.ran());
         // After a search, what this runner has run depends on the cache.
         BitSet ran = mode == Mode.REPLAY ? base.runner().coverage() : new BitSet();
+        ran.or(all.ranOnBase());
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             deleted.run(runner, all.samples(), ran, context);

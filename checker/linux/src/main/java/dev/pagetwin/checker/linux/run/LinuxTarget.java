@@ -48,12 +48,12 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(context, run -> run.check(tests).written(context, request.verbose()));
+        return run(tests, true, context, run -> run.check().written(context, request.verbose()));
     }
 
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(context, run -> run.run(tests).brief());
+        return run(tests, false, context, run -> run.run().brief());
     }
 
     @Override
@@ -83,9 +83,14 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
+        return run(UserTests.NONE, false, context, command);
+    }
+
+    private RunResult run(
+            UserTests tests, boolean selftests, RunContext context, Function<LinuxRun, RunResult> command) {
         try {
             setup.checkHost();
-            try (LinuxRun run = new LinuxRun(this, OverallProgress.in(context))) {
+            try (LinuxRun run = new LinuxRun(this, tests, selftests, OverallProgress.in(context))) {
                 return command.apply(run);
             }
         } catch (SetupException e) {

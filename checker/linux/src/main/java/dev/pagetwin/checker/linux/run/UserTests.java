@@ -2,14 +2,19 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.litmus.Litmus;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
+import dev.pagetwin.checker.linux.build.UserProgram;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.text.Phrases;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -18,9 +23,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The files of {@code run} and of {@code check --run}.
  *
  * @param exhaustive whether {@code delay=*} preempts at every instruction
+ * @param compiled the programs, once they are ready to run
  */
-public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest debug) {
-    public static final UserTests NONE = new UserTests(List.of(), false, DebugRequest.NONE);
+public record UserTests(
+        List<Litmus> litmus,
+        boolean exhaustive,
+        DebugRequest debug,
+        List<UserProgram> programs,
+        List<CompiledProgram> compiled) {
+    public static final UserTests NONE = new UserTests(List.of(), false, DebugRequest.NONE, List.of(), List.of());
 
     /** What a PASS of {@code run} says. */
     static final String PASSED = "no new failure";
@@ -30,16 +41,29 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest de
      *
      * @param coverage null without a series
      * @param strict whether a behaviour change is a failure
+     * @param ranOnBase receives the instructions that programs run there
      */
-    record Built(Stacks stacks, @Nullable PatchCoverage coverage, boolean strict, Debugger.Sources sources) {}
+    record Built(
+            Stacks stacks,
+            @Nullable PatchCoverage coverage,
+            boolean strict,
+            Debugger.Sources sources,
+            BitSet ranOnBase) {}
 
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
      *
+     * @param linux the tree of {@code --linux}, or null
      * @throws BadInput at the first mistake
      */
-    public static UserTests read(List<Path> arguments, boolean exhaustive) {
-        List<Litmus> litmus = arguments.stream()
+    public static UserTests read(List<Path> arguments, boolean exhaustive, @Nullable Path linux) {
+        List<UserProgram> programs = new ArrayList<>();
+        List<Path> others = new ArrayList<>();
+        arguments.stream()
+                .distinct()
+                .forEach(one ->
+                        UserProgram.parse(one.toString(), linux).ifPresentOrElse(programs::add, () -> others.add(one)));
+        List<Litmus> litmus = others.stream()
                 .map(CexFiles::named)
                 .flatMap(path ->
                         Files.isDirectory(path) ? CexFiles.below(path, Litmus.ENDING).stream() : Stream.of(path))
@@ -49,7 +73,7 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest de
         if (exhaustive && litmus.stream().flatMap(test -> test.cases().stream()).allMatch(one -> one.preempted() < 0)) {
             throw new BadInput("--exhaustive: has no effect without a litmus test that has delay=*");
         }
-        return new UserTests(litmus, exhaustive, DebugRequest.NONE);
+        return new UserTests(litmus, exhaustive, DebugRequest.NONE, programs, List.of());
     }
 
     /** These tests with {@code --trace}. Throws {@link BadInput} if none is a litmus test. */
@@ -57,7 +81,24 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest de
         if (litmus.isEmpty()) {
             throw new BadInput("--trace: has no effect without a litmus test");
         }
-        return new UserTests(litmus, exhaustive, new DebugRequest(true, null));
+        return new UserTests(litmus, exhaustive, new DebugRequest(true, null), programs, compiled);
+    }
+
+    /** Compiles the programs for a kernel image. Throws {@link BadInput} with the compiler's error. */
+    public UserTests compile(ProgramBuilder builder) {
+        return compile(builder, List.of(), List.of());
+    }
+
+    /** The same for a series, and adds its selftests. */
+    UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
+        Stream<CompiledProgram> own = programs.stream()
+                .map(one -> new CompiledProgram(one.name(), builder.build(one), Selftests.isOld(one, changes)));
+        return new UserTests(
+                litmus,
+                exhaustive,
+                debug,
+                programs,
+                Stream.concat(own, selftests.stream()).toList());
     }
 
     private static Litmus litmus(Path file) {
@@ -73,7 +114,7 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest de
     }
 
     boolean isEmpty() {
-        return litmus.isEmpty();
+        return litmus.isEmpty() && compiled.isEmpty();
     }
 
     /** {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
@@ -82,6 +123,10 @@ public record UserTests(List<Litmus> litmus, boolean exhaustive, DebugRequest de
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
         }
+        BitSet ranOnBase = built == null ? new BitSet() : built.ranOnBase();
+        compiled.stream()
+                .takeWhile(any -> !run.context().stop().requested())
+                .forEach(program -> ranOnBase.or(program.run(run)));
     }
 
     /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */

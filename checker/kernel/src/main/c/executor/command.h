@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Runs a user's program. The host asks for one slice of the run at a time, and judges it. */
+
+enum {
+	SUPERVISOR_PRIORITY = 99,
+	SLICE_INSTRUCTIONS = 4000000,
+	POLL_PERIOD = 5 * MILLISECOND
+};
+
+static const char *const temporary_directories[] = { "/tmp", "/dev/shm" };
+
+struct command {
+	int pid;
+	int pipe[2];
+	/* Negative while it runs. */
+	int wait_status;
+	long deadline;
+};
+
+static __attribute__((noinline)) void exec_command(int output)
+{
+	static const char *const environment[] = { "PATH=/bin", "HOME=/tmp", NULL };
+	char text[COMMAND_SIZE], *words[COMMAND_SIZE + 1];
+	long size = sys(read, open("/" COMMAND_FILE, O_RDONLY), text, sizeof(text));
+	u64 no_signals = 0;
+	int count = 0;
+
+	for (int at = 0; at < size; at += length_of(text + at) + 1)
+		words[count++] = text + at;
+	words[count] = NULL;
+	sys(dup3, open("/dev/null", O_RDONLY), 0);
+	sys(dup3, output, 1);
+	sys(dup3, output, 2);
+	sys(close_range, 3, ~0U);
+	sys(setsid, 0);
+	sys(chdir, "/tmp");
+	sys(rt_sigprocmask, SIG_SETMASK, &no_signals, NULL, sizeof(no_signals));
+	echo(CGROUP "cgroup.procs", "0");
+	print(2, "execve: error %d\n", (int)-sys(execve, words[0], words, environment));
+	sys(exit_group, 127);
+}
+
+static void start_command(struct thread *self, struct command *command, long delay)
+{
+	for (int i = 0; i < ARRAY_SIZE(temporary_directories); i++)
+		mount("none", temporary_directories[i], "tmpfs");
+	sleep(0, delay);
+	sys(pipe2, command->pipe);
+	sys(fcntl, command->pipe[0], F_SETFL, O_NONBLOCK);
+	set_priority(self, SUPERVISOR_PRIORITY);
+	command->wait_status = -1;
+	command->deadline = now() + (long)COMMAND_SECONDS * SECOND;
+	command->pid = sys(clone, SIGCHLD);
+	if (!command->pid)
+		exec_command(command->pipe[1]);
+	sys(close, command->pipe[1]);
+}
+
+/* Sends its output. Returns whether one of its processes is left. */
+static int poll_command(struct thread *self, struct command *command)
+{
+	struct timespec period = timespec(POLL_PERIOD);
+	u64 signals = INIT_SIGNALS;
+	int pid, wait_status;
+
+	sys(rt_sigtimedwait, &signals, NULL, &period, sizeof(signals));
+	while ((pid = sys(wait4, -1, &wait_status, WNOHANG)) > 0) {
+		if (pid == command->pid)
+			command->wait_status = wait_status;
+	}
+	if (command->wait_status >= 0)
+		sys(kill, -1, SIGKILL);
+	send_contents(self, command->pipe[0]);
+	return !pid;
+}
+
+/* Its files and what they have left in caches are no leak. */
+static void clean_up_command(struct thread *self, struct command *command)
+{
+	set_priority(self, 0);
+	sys(close, command->pipe[0]);
+	for (int i = 0; i < ARRAY_SIZE(temporary_directories); i++)
+		sys(umount2, temporary_directories[i], MNT_DETACH);
+	echo(VM "drop_caches", "3");
+	flush_console();
+}
+
+static void continue_command(struct thread *self, struct command *command)
+{
+	self->index = 0;
+	while (poll_command(self, command)) {
+		if (now() > command->deadline) {
+			report(self, (struct result){ .value = -1 });
+			return;
+		}
+		send(self, MESSAGE_WORK, 0);
+		if (self->message.result.value > SLICE_INSTRUCTIONS)
+			return;
+	}
+	clean_up_command(self, command);
+	report(self, (struct result){ .value = command->wait_status });
+}

@@ -1,0 +1,14 @@
+package dev.pagetwin.checker.kernel.oracle;
+
+import java.util.List;
+
+/**
+ * One run of a user's program, with every oracle that needs no knowledge of its calls.
+ *
+ * @param output its stdout and stderr, one character for each byte, and then the kernel log
+ * @param waitStatus negative if it has not ended
+ * @param failures what the kernel did wrong: a crash, a broken rule or invariant, or leaks
+ * @param unfinished which budget it has used up; else empty
+ * @param checked what was checked, for the report
+ */
+public record Execution(String output, long waitStatus, List<Failure> failures, String unfinished, String checked) {}
