@@ -45,6 +45,7 @@
         <directory>${project.basedir}/../../counterexamples</directory>
         <includes>
           <include>**/*.cex</include>
+          <include>**/*.litmus</include>
           <include>known/*.txt</include>
         </includes>
         <targetPath>counterexamples</targetPath>
