@@ -25,6 +25,7 @@ final class OptionGroups {
             new Group(
                     "Search and budget",
                     "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --every --resume"),
+            new Group("Review", "--posted --policies --pages --ratio --block --ticks"),
             new Group("Cluster", "--engine --master --shards --conf"),
             new Group(
                     "Verdict and reports",

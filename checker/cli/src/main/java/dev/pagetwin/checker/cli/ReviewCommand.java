@@ -4,9 +4,11 @@ import com.google.gson.JsonObject;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.engine.Options;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Names;
 import dev.pagetwin.checker.options.ProgressReporter;
+import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.PoliciesReport;
 import dev.pagetwin.checker.report.ReviewReport;
@@ -17,11 +19,15 @@ import dev.pagetwin.checker.review.BlockReservation;
 import dev.pagetwin.checker.review.Review;
 import dev.pagetwin.checker.review.policy.Comparison;
 import dev.pagetwin.checker.run.Explorer;
+import dev.pagetwin.checker.run.RandomCheck;
+import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.search.pair.Exploration;
 import dev.pagetwin.checker.search.pair.ExplorationResult;
 import dev.pagetwin.checker.search.pair.Question;
 import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.target.Budget;
 import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.twin.Design;
 import java.io.IOException;
@@ -42,11 +48,14 @@ import picocli.CommandLine.Parameters;
         header = "Answer reviewers' questions about a modelled patch series.",
         description = "For each question, searches for a shortest failure of the series and checks the "
                 + "alternative designs exhaustively. For tag-storage, compares the tag blocks needed with "
-                + "those reserved, or compares allocation policies.",
+                + "those reserved, or compares allocation policies. With --kernel or --linux, runs each "
+                + "question as a litmus test, and shows the kernel's answer beside the model's for the series. "
+                + "The kernel then decides the exit code.",
         footer = {
             "",
             "Examples:",
             "  pagetwin review adi --out answers",
+            "  pagetwin review adi --linux linux --patch series.mbox",
             "  pagetwin review tag-storage --policies --seed 1"
         })
 final class ReviewCommand extends Command {
@@ -66,11 +75,27 @@ final class ReviewCommand extends Command {
     @Mixin
     private PolicyOptions policies = new PolicyOptions();
 
-    @Option(names = "--json", description = "Print results as JSON.")
-    private boolean json;
+    @Mixin
+    private TargetOptions target = new TargetOptions();
+
+    @Mixin
+    private Reports reports = new Reports();
 
     @Override
     public Integer call() {
+        target.validate(this);
+        if (!target.wholeKernel()) {
+            reject("in review", "--design", "--classpath", "--source");
+            reject(
+                    "without a kernel",
+                    "--patch",
+                    "--baseline",
+                    "--bisect",
+                    "--ktap",
+                    "--junit-xml",
+                    "--sarif",
+                    "--html");
+        }
         if (policies.wanted(name) || name.equals(BlockReservation.NAME)) {
             return tagStorage();
         }
@@ -78,6 +103,9 @@ final class ReviewCommand extends Command {
         if (found == null) {
             List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", name, "one of " + String.join(", ", known), known, "help review");
+        }
+        if (target.wholeKernel()) {
+            return onKernel(found);
         }
         Review review = posted ? found.withoutOthers() : found;
         if (out != null) {
@@ -89,7 +117,23 @@ final class ReviewCommand extends Command {
         return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }
 
+    private int onKernel(Review review) {
+        reject("with a kernel, which is compared with the series only", "--posted");
+        UserTests tests = target.tests(List.of(KernelReview.directory(review)), false);
+        target.acceptAnyCoverage(this);
+        return reports.run(this, Budget.DEFAULT, 0, null, out == null ? Path.of("") : out, context -> {
+            // The kernel goes first, so that a bad tree or series does not wait for the model's search.
+            RunResult kernel = target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
+                    .run(tests, context);
+            List<Answer> model = new Answers(question -> explored(question, context.progress()), stop())
+                    .asked(review, review.series());
+            model.forEach(this::write);
+            return new KernelReview(review, model, tests.litmus()).beside(kernel);
+        });
+    }
+
     private int tagStorage() {
+        reject("with " + name + ", which has no litmus tests", "--kernel", "--linux");
         if (out != null || posted) {
             throw new BadInput("review: found " + (posted ? "--posted" : "--out") + " with '" + name
                     + "', expected neither --posted nor --out: blocks are counted, and no run is looked for");
@@ -113,7 +157,7 @@ final class ReviewCommand extends Command {
     /** Prints the report as JSON or text and returns the exit code. */
     private int printReport(
             Supplier<JsonObject> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
-        if (json) {
+        if (reports.json()) {
             print(document.get());
         } else {
             if (!root().quiet()) {
@@ -141,7 +185,7 @@ final class ReviewCommand extends Command {
         }
     }
 
-    private ExplorationResult explored(Question question, ProgressReporter reporter) {
+    private ExplorationResult explored(Question question, Progress reporter) {
         String name = question.preset().name();
         try {
             Options options = Options.defaults()
@@ -156,7 +200,7 @@ final class ReviewCommand extends Command {
     private void write(Answer answer) {
         Counterexample cex = answer.counterexample();
         if (cex != null && out != null) {
-            wrote(out.resolve(cex.id() + Counterexamples.ENDING), cex, json);
+            wrote(out.resolve(cex.id() + Counterexamples.ENDING), cex, reports.json());
         }
     }
 }

@@ -72,12 +72,12 @@ public record ReviewReport(
                 .distinct()
                 .forEach(row -> looked.row(row.toArray()));
         lines.addAll(looked.lines(paint));
-        lines.addAll(rest());
+        lines.addAll(rest(review, "PASS"));
         return lines;
     }
 
-    /** Notes which questions were checked on a fixed variant instead of the series as posted. */
-    private List<String> rest() {
+    /** Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their result. */
+    public static List<String> rest(Review review, String pass) {
         List<Concern> whole = review.concerns().stream()
                 .filter(concern -> concern.hole() == null)
                 .toList();
@@ -93,7 +93,7 @@ public record ReviewReport(
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
                 "",
-                (all ? "Each PASS" : "Each PASS in " + String.join(" and ", rest)) + " was obtained with "
+                "Each " + pass + (all ? "" : " in " + String.join(" and ", rest)) + " was obtained with "
                         + review.rest().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
         return lines;
@@ -107,7 +107,8 @@ public record ReviewReport(
                 .orElseThrow();
     }
 
-    private static String word(Answer answer) {
+    /** PASS, FAIL or INCONCLUSIVE. */
+    public static String word(Answer answer) {
         if (answer.counterexample() != null) {
             return "FAIL";
         }
@@ -163,7 +164,8 @@ public record ReviewReport(
         return json;
     }
 
-    private static JsonObject json(Answer answer) {
+    /** One answer, with its design, preset and counterexample. */
+    public static JsonObject json(Answer answer) {
         JsonObject json = new JsonObject();
         json.addProperty("design", answer.design().name());
         json.addProperty("preset", answer.preset().name());

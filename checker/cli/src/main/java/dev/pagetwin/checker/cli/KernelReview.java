@@ -1,0 +1,91 @@
+package dev.pagetwin.checker.cli;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.litmus.Litmus;
+import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.report.ReviewReport;
+import dev.pagetwin.checker.report.Table;
+import dev.pagetwin.checker.review.Answers.Answer;
+import dev.pagetwin.checker.review.Concern;
+import dev.pagetwin.checker.review.Review;
+import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.target.Verdict;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A kernel's answers to the questions of a review, beside the model's.
+ *
+ * @param model an answer for each question of the review
+ * @param tests the comment of each begins with its question, which the model need not have
+ */
+record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
+    /** In the comment of a test that asks less than its question. */
+    private static final String IN_PART = "In part:";
+
+    static Path directory(Review review) {
+        return Counterexamples.directory().resolve("litmus").resolve(review.name());
+    }
+
+    static String question(Litmus test) {
+        return test.question().replaceFirst("\\?.*", "?");
+    }
+
+    /** Adds the table to the results of the tests. Their verdict stays. */
+    RunResult beside(RunResult kernel) {
+        Table table = new Table("question", "model", "kernel");
+        JsonArray rows = new JsonArray();
+        for (Litmus test : tests) {
+            Answer modelled = modelled(test);
+            String answer = answer(test, kernel);
+            boolean partial = test.question().contains(IN_PART);
+            table.row(
+                    question(test),
+                    modelled == null ? "-" : ReviewReport.word(modelled),
+                    answer + (partial ? " (in part)" : ""));
+            JsonObject row = new JsonObject();
+            row.addProperty("question", question(test));
+            row.add("model", modelled == null ? JsonNull.INSTANCE : ReviewReport.json(modelled));
+            row.addProperty("kernel", answer);
+            row.addProperty("partial", partial);
+            row.addProperty("test", test.name());
+            rows.add(row);
+        }
+        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
+        lines.addAll(List.of(
+                "", "The model is of the series " + review.series().name() + ". Only the kernel decides the verdict."));
+        lines.addAll(ReviewReport.rest(review, "PASS of the model"));
+        lines.add("");
+        lines.addAll(kernel.summary());
+        JsonObject json = new JsonObject();
+        json.addProperty("review", review.name());
+        json.add("questions", rows);
+        kernel.json().asMap().forEach(json::add);
+        return new RunResult(kernel.tests(), lines, kernel.conclusion(), json, kernel.html(), kernel.worstFirst());
+    }
+
+    private @Nullable Answer modelled(Litmus test) {
+        int index = review.concerns().stream().map(Concern::question).toList().indexOf(question(test));
+        return index < 0 ? null : model.get(index);
+    }
+
+    /** A claim that cannot be judged has a result of its own, FILE:LINE. A test after an interrupt has none. */
+    private static String answer(Litmus test, RunResult kernel) {
+        List<Verdict> verdicts = kernel.tests().stream()
+                .filter(result -> (result.name() + ":").startsWith(test.name() + ":"))
+                .map(TestResult::verdict)
+                .toList();
+        return Stream.of(Verdict.FAIL, Verdict.INCONCLUSIVE, Verdict.SKIP, Verdict.PASS)
+                .filter(verdicts::contains)
+                .findFirst()
+                .orElse(Verdict.INCONCLUSIVE)
+                .name();
+    }
+}
