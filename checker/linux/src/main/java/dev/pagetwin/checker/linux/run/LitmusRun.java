@@ -267,7 +267,7 @@ final class LitmusRun {
         Statistics counts = table.tested().statistics();
         List<String> lines = new ArrayList<>(table.tested().extent());
         lines.addAll(skipped);
-        if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0) {
+        if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0 && !triage.endedEarly()) {
             run.summary().caveat("the calls of a race never overlapped");
         }
         if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
