@@ -73,6 +73,8 @@ final class RunCommand extends Command {
         UserTests read = target.tests(files, exhaustive);
         UserTests tests = trace ? read.traced() : read;
         if (!target.wholeKernel()) {
+            reject("in run, which needs a kernel", "--design", "--classpath", "--source");
+            reject("without a kernel", "--patch", "--modules");
             throw new BadInput("run: found no kernel, expected --kernel, or --linux without --source");
         }
         target.validate(this);

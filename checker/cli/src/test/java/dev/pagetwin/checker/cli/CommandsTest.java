@@ -317,6 +317,7 @@ class CommandsTest {
                         .map(line -> line.strip().split(" ")[0]))
                 .containsExactly(
                         "check",
+                        "run",
                         "explore",
                         "replay",
                         "shrink",

@@ -27,14 +27,24 @@ class TargetOptionsTest {
 
     /** Valid arguments for each mode of a command. A command that is not listed runs without arguments. */
     private static final Map<String, List<String>> MODES = Map.of(
-            "check", List.of("--steps 1", "--steps 1 --design mte"),
-            "replay", List.of(UNUSE),
-            "show", List.of(UNUSE, UNUSE + " --json", UNUSE + " --quiet"),
-            "shrink", List.of(UNUSE + " --out TEMP"),
-            "explore", List.of("--depth 1", "--depth 1 --spec-only", "--depth 1 --bug " + UNUSE),
-            "review", List.of("adi"),
-            "list", List.of("bugs", "kernels"),
-            "setup", List.of("", "--kconfig"));
+            "check",
+            List.of("--steps 1", "--steps 1 --design mte"),
+            "run",
+            List.of("counterexamples/litmus"),
+            "replay",
+            List.of(UNUSE),
+            "show",
+            List.of(UNUSE, UNUSE + " --json", UNUSE + " --quiet"),
+            "shrink",
+            List.of(UNUSE + " --out TEMP"),
+            "explore",
+            List.of("--depth 1", "--depth 1 --spec-only", "--depth 1 --bug " + UNUSE),
+            "review",
+            List.of("adi"),
+            "list",
+            List.of("bugs", "kernels"),
+            "setup",
+            List.of("", "--kconfig"));
 
     @TempDir
     private Path temp;
@@ -61,6 +71,7 @@ class TargetOptionsTest {
                 rejected("check --kernel 6.12", "--patch", "a.patch"),
                 rejected("check --kernel 6.12 --engine spark", "--shards", "2"),
                 rejected("check --kernel 6.12", "--master", "local"),
+                rejected("check --steps 1", "--run", "a.litmus"),
                 rejected("check --steps 1", "--append", "quiet"),
                 rejected("check --steps 1", "--cache", "TEMP"),
                 rejected("check --steps 1", "--lcov", "TEMP/lcov"),
