@@ -22,6 +22,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         FORBID,
         /** Every outcome matches, on every page. */
         REQUIRE,
+        /** The same for the state that a question is about. A case that misses it is inconclusive. */
+        ASSUME,
         /** Some outcome matches, on some page. */
         EXISTS
     }
@@ -43,7 +45,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     boolean holds(Collection<Answer> answers) {
         return switch (kind) {
             case FORBID -> answers.stream().noneMatch(this::matches);
-            case REQUIRE -> answers.stream().allMatch(this::matches);
+            case REQUIRE, ASSUME -> answers.stream().allMatch(this::matches);
             case EXISTS -> answers.stream().anyMatch(this::matches);
         };
     }
@@ -60,7 +62,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
                                     .max()
                                     .orElse(0));
                     IntPredicate all = page -> some.stream().allMatch(term -> term.matches(answer, page));
-                    return kind == Kind.REQUIRE ? pages.allMatch(all) : pages.anyMatch(all);
+                    return kind == Kind.REQUIRE || kind == Kind.ASSUME ? pages.allMatch(all) : pages.anyMatch(all);
                 });
     }
 }

@@ -115,7 +115,7 @@ public record OutcomeTable(
                                 : broken.stream().allMatch(unpatched::whole) ? "; it does on the base" : "";
                 results.add(TestResult.of(
                                 name,
-                                Verdict.FAIL,
+                                claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : Verdict.FAIL,
                                 claim.text() + " does not hold" + (cases.isEmpty() ? "" : " for " + cases) + onBase)
                         .withSignature(
                                 claim.text() + " in " + Path.of(test.name()).getFileName())
@@ -125,7 +125,7 @@ public record OutcomeTable(
             } else if (test.cases().stream()
                     .filter(claim::covers)
                     .anyMatch(one -> claim.kind() == Claim.Kind.EXISTS
-                            ? !claim.holds(answers(tested, one))
+                            ? !tested.whole(one) && !claim.holds(answers(tested, one))
                             : !tested.whole(one))) {
                 results.add(TestResult.of(
                         name, Verdict.INCONCLUSIVE, claim.text() + " cannot be judged: some runs have no outcome"));
@@ -137,9 +137,16 @@ public record OutcomeTable(
     private List<Litmus.Case> breaking(Claim claim, Sweep sweep) {
         return test.cases().stream()
                 .filter(claim::covers)
+                .filter(one -> claim.kind() == Claim.Kind.ASSUME || asAssumed(one, sweep))
                 .filter(one ->
                         !claim.holds(answers(sweep, one)) && (claim.kind() != Claim.Kind.EXISTS || sweep.whole(one)))
                 .toList();
+    }
+
+    private boolean asAssumed(Litmus.Case one, Sweep sweep) {
+        return test.claims().stream()
+                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && claim.covers(one))
+                .allMatch(claim -> claim.holds(answers(sweep, one)));
     }
 
     /** The calls with the facts that all outcomes share, and then a row with the other facts for each outcome. */

@@ -34,8 +34,14 @@ final class Ranges {
         return values;
     }
 
-    /** Four times the value 0 is {@code 0*4}. */
+    /** Four times the value 0 is {@code 0*4}, and a list that repeats is {@code (1..3)*4}. */
     static String text(List<String> values) {
+        int size = values.size();
+        for (int period = 2; period <= size / 2; period++) {
+            if (size % period == 0 && values.subList(period, size).equals(values.subList(0, size - period))) {
+                return "(" + text(values.subList(0, period)) + ")*" + size / period;
+            }
+        }
         StringJoiner text = new StringJoiner(",");
         for (int at = 0; at < values.size(); ) {
             String first = values.get(at);

@@ -97,4 +97,12 @@ class LitmusTest {
                 .list()
                 .ofMaxSize(8);
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {"1,2,3,0,0,5,6|1..3,0*2,5,6", "1..3,1..3|(1..3)*2", "no,yes,no|no,yes,no"})
+    void listsArePrintedShort(String values, String text) {
+        assertThat(Ranges.text(Ranges.expand(values))).isEqualTo(text);
+    }
 }

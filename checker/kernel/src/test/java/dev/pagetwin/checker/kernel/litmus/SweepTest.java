@@ -173,4 +173,15 @@ class SweepTest {
         assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
         assertThat(table.change()).isEmpty();
     }
+
+    @Test
+    void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
+        OutcomeTable table =
+                table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly(
+                        "INCONCLUSIVE: assume r:data=1 does not hold for n=2",
+                        "FAIL: require r:data=3 does not hold for n=1");
+    }
 }

@@ -255,6 +255,11 @@ final class LitmusRun {
                             ? "interrupted"
                             : "no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test.name());
         }
+        for (TestResult claim : claims) {
+            if (claim.verdict() == Verdict.INCONCLUSIVE) {
+                return TestResult.of(test.name(), Verdict.INCONCLUSIVE, claim.message());
+            }
+        }
         int held = test.claims().size() - claims.size();
         return TestResult.of(
                 test.name(),
