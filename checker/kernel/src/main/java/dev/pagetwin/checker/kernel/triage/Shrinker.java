@@ -323,6 +323,10 @@ public final class Shrinker {
     }
 
     private void simplify() {
+        // First, since settings and mappings may matter only for the pages that reclaim happens to choose.
+        attempt(mapped(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
+                ? call.as(CallType.PAGEOUT).with(Arg.LEN, program.setup().get(Arg.PAGES))
+                : call));
         for (Arg arg : Arg.values()) {
             if (arg != Arg.PAGES && arg != Arg.DELAY && program.uses(arg)) {
                 attempt(mapped(call -> reset(call, arg)));

@@ -60,6 +60,14 @@ class ShrinkerTest {
     }
 
     @Test
+    void reclaimBecomesPageoutWhereThatFailsToo() {
+        String kernel = "warning f on setup mglru=yes, reclaim; warning f on madvise.pageout";
+        assertThat(shrunk(kernel, finding(kernel, Program.parse("setup pages=4 mglru=yes; reclaim")))
+                        .program())
+                .isEqualTo(Program.parse("setup; madvise.pageout"));
+    }
+
+    @Test
     void keepsOnlyTheEarlierProgramThatAFailureNeeds() {
         String kernel = "wrong-data on read after mlock";
         Finding shrunk = shrunk(kernel, after(kernel, List.of(IDLE, LOCKS, IDLE), FORKS));
