@@ -107,6 +107,7 @@ class CheckLinuxTest {
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words())
                 .contains("Found by: random", "races, because of --strategy")
+                .contains("It runs as init of a VM. A short one could not be tried: reproducer.c: does not compile")
                 .containsPattern("random [\\d,]+ calls")
                 .doesNotContainPattern("(breadth-first|races) \\d");
     }

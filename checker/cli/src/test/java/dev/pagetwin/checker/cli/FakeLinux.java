@@ -75,6 +75,8 @@ final class FakeLinux implements AutoCloseable {
                     SOURCE.formatted(FakeVm.firstInstruction(call), call.text()));
         }
         installTools(Files.createDirectory(root.resolve("bin")));
+        // Nothing is to be fetched for a C reproducer.
+        Files.createDirectories(root.resolve("cache/libc"));
         server = new FakeVmServer(root.resolve("cache"));
     }
 

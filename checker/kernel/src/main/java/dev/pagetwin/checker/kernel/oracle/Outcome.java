@@ -52,6 +52,11 @@ public record Outcome(
         return failures.isEmpty() ? null : failures.get(0);
     }
 
+    /** The first failure of a call's results or page tables, even if a broken rule came before it; or null. */
+    public @Nullable Failure observed(int pageSize) {
+        return judgeCalls(program, trace, pageSize, new HashMap<>(), name -> {}).failure();
+    }
+
     /** Whether the kernel has reported a bug, so that whatever it does next may be a consequence. */
     public boolean crashed() {
         return failures.stream().anyMatch(Failure::crashed);

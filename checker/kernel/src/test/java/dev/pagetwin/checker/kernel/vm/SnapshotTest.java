@@ -53,11 +53,13 @@ public class SnapshotTest {
     }
 
     public static VmConfig stock(String version) {
+        return setup().prepare(List.of(version), null).vm();
+    }
+
+    public static Setup setup() {
         String directory = System.getProperty("pagetwin.kernel.cache", "");
         KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
-        return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER)
-                .prepare(List.of(version), null)
-                .vm();
+        return new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER);
     }
 
     private static List<Object> contents(Trace trace) {

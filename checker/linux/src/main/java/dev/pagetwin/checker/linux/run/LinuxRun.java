@@ -11,6 +11,7 @@ import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
 import dev.pagetwin.checker.kernel.vm.GuestException;
@@ -18,14 +19,17 @@ import dev.pagetwin.checker.kernel.vm.Setting;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
+import dev.pagetwin.checker.linux.repro.Reproducers;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
@@ -613,6 +617,8 @@ final class LinuxRun implements AutoCloseable {
                 tests.add(explain(
                         test,
                         finding,
+                        runner,
+                        base,
                         coverage.lines(instructions(runner, finding)),
                         new KernelFailures(kernel, features, context, true)));
             } else {
@@ -635,15 +641,20 @@ final class LinuxRun implements AutoCloseable {
         return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
     }
 
-    private TestResult explain(TestResult test, Finding finding, CoverageReport ran, KernelFailures failures) {
+    private TestResult explain(
+            TestResult test, Finding finding, Runner runner, Base base, CoverageReport ran, KernelFailures failures) {
         Failure failure = finding.failure();
         Finding located = new Finding(
                 finding.earlier(), finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
         Path file = test.counterexample();
+        KernelCex cex = failures.cex(located, file == null ? Path.of(test.name()) : file);
+        ProgramBuilder builder =
+                new ProgramBuilder(target.setup(), target.cache().root(), null, Overlay.NONE, context.progress());
         return new PatchReport(series, context)
                 .explain(
                         test,
-                        failures.cex(located, file == null ? Path.of(test.name()) : file),
+                        cex,
+                        () -> new Reproducers(builder, vm(patched), base.vm(), context.stop()).of(cex, runner),
                         ran,
                         PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding)));
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.text.CReproducer;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.repro.Reproducers;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -30,7 +31,12 @@ record PatchReport(Series series, RunContext context) {
      *
      * @param ran the coverage of the failing program
      */
-    TestResult explain(TestResult test, KernelCex cex, CoverageReport ran, PatchVerdict.Culprit culprit) {
+    TestResult explain(
+            TestResult test,
+            KernelCex cex,
+            Supplier<Reproducers.Reproducer> program,
+            CoverageReport ran,
+            PatchVerdict.Culprit culprit) {
         String functions = ran.functionsThatRan();
         List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
         lines.addAll(
@@ -41,11 +47,13 @@ record PatchReport(Series series, RunContext context) {
             Path reproducer = file.resolveSibling(test.name() + ".c");
             List<String> body = new ArrayList<>(KernelCexText.lines(cex));
             body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
+            Reproducers.Reproducer chosen = program.get();
             if (context.tryWrite(() -> {
                 Output.write(report, text(lines, body));
-                Output.write(reproducer, CReproducer.of(cex));
+                Output.write(reproducer, chosen.source());
             })) {
                 lines.addAll(List.of("report: " + report, "C reproducer: " + reproducer));
+                lines.addAll(Wrap.words("  ", Output.oneLine(chosen.note()), WIDTH));
             }
         }
         return atLine(

@@ -1,0 +1,236 @@
+package dev.pagetwin.checker.linux.repro;
+
+import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Observation.Fault;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Violation.Kind;
+import dev.pagetwin.spec.syscall.Violation.Mismatch;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Translates a counterexample into the statements of {@code main()}: its calls, and a check of the one wrong value. */
+final class MainFunction {
+    /** These accesses are instructions, and raise signals. The others return errors. */
+    private static final Set<CallType> INSTRUCTIONS =
+            Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
+
+    private final KernelCex cex;
+    private final Program program;
+    private final List<String> lines = new ArrayList<>();
+    private String indent = "";
+    private Call thp = Call.of(CallType.THP);
+
+    MainFunction(KernelCex cex) {
+        this.cex = cex;
+        this.program = cex.finding().program();
+    }
+
+    /** @param seen what the calls observed in the failing run. One that succeeded there must succeed, or else: SKIP */
+    List<String> statements(List<Observation> seen) throws NoShortForm {
+        Failure failure = cex.finding().failure();
+        Mismatch wrong = failure.mismatch();
+        List<Call> calls = wrong == null ? program.calls() : program.calls().subList(0, failure.call());
+        if (seen.size() < calls.size()) {
+            throw new NoShortForm("the calls do not complete");
+        }
+        setUp();
+        if (wrong != null && wrong.kind() == Kind.WRONG_FAULT || seen.stream().anyMatch(MainFunction::faulted)) {
+            add("catch_faults();");
+        }
+        boolean forks = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
+        lines.addAll(forks ? List.of("supervise();", "") : List.of(""));
+        for (int i = 0; i < calls.size(); i++) {
+            Call call = calls.get(i);
+            if (forks
+                    && (i == 0
+                            || calls.get(i - 1).mm() != call.mm()
+                            || calls.get(i - 1).type() == CallType.FORK)) {
+                lines.addAll(i == 0 ? List.of() : List.of("}"));
+                lines.add("if (turn('" + Arg.MM.text(call.mm()) + "')) {");
+                indent = "\t";
+            }
+            if (wrong != null && i == calls.size() - 1) {
+                check(call, wrong);
+            } else {
+                make(call, seen.get(i).result() >= 0 && !faulted(seen.get(i)));
+            }
+        }
+        if (wrong == null) {
+            // After a last call that is a fork, the child is in this block too.
+            lines.addAll(forks ? List.of("\twhile (!running)", "\t\tpause();") : List.of());
+            make(Call.of(CallType.MUNMAP).with(Arg.LEN, program.setup().get(Arg.PAGES)), true);
+            add("return report(!warned());");
+        }
+        lines.addAll(forks ? List.of("}", "return pause();") : List.of());
+        return lines;
+    }
+
+    private static boolean faulted(Observation seen) {
+        return seen.pages().stream().anyMatch(page -> page.fault() != Fault.NONE);
+    }
+
+    private void setUp() throws NoShortForm {
+        for (Setting setting : cex.settings()) {
+            add("if (!access(\"" + setting.path() + "\", F_OK))");
+            add("\t" + set(setting.path(), setting.value()));
+        }
+        for (String row : Templates.of(program.setup())) {
+            add("CHECK(" + Templates.fill(row, values(program.setup())) + ");");
+        }
+        setThp(program.setup());
+    }
+
+    private static String set(String path, String value) {
+        return "CHECK(setting(\"" + path + "\", \"" + value + "\"));";
+    }
+
+    private void setThp(Call wanted) {
+        int pmd = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
+        for (int order = 1; order <= pmd; order++) {
+            boolean on = enables(wanted, order);
+            String directory = "/sys/kernel/mm/transparent_hugepage/"
+                    + (order == pmd ? "" : "hugepages-" + (cex.pageSize() / 1024 << order) + "kB/");
+            // Anonymous memory has no folios of order 1.
+            if (on != enables(thp, order) && order > 1) {
+                add(set(directory + "enabled", on ? "always" : order == pmd ? "madvise" : "never"));
+            }
+            if (on != enables(thp, order) && program.uses(Arg.MAP)) {
+                add(set(directory + "shmem_enabled", on ? "always" : order == pmd ? "advise" : "never"));
+            }
+        }
+        thp = wanted;
+    }
+
+    private static boolean enables(Call call, int order) {
+        return order == call.get(Arg.ORDER) || call.has(Arg.SMALLER) && order < call.get(Arg.ORDER);
+    }
+
+    private void make(Call call, boolean succeeds) throws NoShortForm {
+        String code = expression(call);
+        if (call.type() == CallType.THP) {
+            setThp(call);
+        } else if (INSTRUCTIONS.contains(call.type())) {
+            String nesting = "";
+            if (call.has(Arg.LEN)) {
+                add("for (int i = 0; i < " + call.len() + "; i++)");
+                nesting += "\t";
+            }
+            if (call.has(Arg.GRANULES)) {
+                int first = call.get(Arg.GRANULE);
+                add(nesting + "for (int g = " + first + "; g < " + (first + call.get(Arg.GRANULES)) + "; g++)");
+                nesting += "\t";
+            }
+            add(nesting + code + ";");
+        } else if (!code.isEmpty()) {
+            add(succeeds ? "CHECK(" + code + ");" : "(void)ERROR_OF(" + code + ");");
+        }
+    }
+
+    /** The allowed values are complete only for data, tags and VmLck. Otherwise the value that was found fails. */
+    private void check(Call call, Mismatch wrong) throws NoShortForm {
+        long expected = wrong.allowed().get(0);
+        if (wrong.kind() == Kind.WRONG_VMLCK) {
+            expect(expression(call), "locked pages", wrong.allowed());
+        } else if (wrong.kind() == Kind.WRONG_RESULT && (wrong.found() < 0 || expected < 0)) {
+            conclude(
+                    "ERROR_OF(" + expression(call) + ")", "errno", error(expected), "value != " + error(wrong.found()));
+        } else if (wrong.kind() == Kind.WRONG_RESULT) {
+            conclude(expression(call), "pages", "at most " + expected, "value <= " + expected);
+        } else {
+            checkAccess(call, wrong);
+        }
+    }
+
+    private void checkAccess(Call call, Mismatch wrong) throws NoShortForm {
+        if (wrong.page() > 0) {
+            make(call.with(Arg.LEN, wrong.page()), true);
+        }
+        Call last = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
+        Fault[] faults = Fault.values();
+        if (wrong.kind() != Kind.WRONG_FAULT) {
+            boolean tags = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
+            Call read = call.type() != CallType.READ ? last : last.as(tags ? CallType.LDG : CallType.LOAD);
+            expect(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
+        } else if (INSTRUCTIONS.contains(call.type())) {
+            add("caught = 0;");
+            make(last, true);
+            conclude(
+                    "caught",
+                    "signal",
+                    signal(faults[wrong.allowed().get(0).intValue()]),
+                    "value != " + signal(faults[(int) wrong.found()]));
+        } else {
+            expect(expression(last) + " == -1", "errors", List.of(faults[(int) wrong.found()] == Fault.NONE ? 1L : 0L));
+        }
+    }
+
+    private static String error(long result) {
+        return result < 0 ? Errno.text(result).replace("-", "") : "0";
+    }
+
+    private static String signal(Fault fault) {
+        return fault == Fault.NONE ? "0" : fault == Fault.SIGBUS ? "SIGBUS" : "SIGSEGV";
+    }
+
+    private void expect(String code, String what, List<Long> allowed) {
+        String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
+        conclude(code, what, values, "value == " + values.replace(" or ", " || value == "));
+    }
+
+    private void conclude(String code, String what, String expected, String passes) {
+        add("long value = " + code + ";");
+        lines.add("");
+        add("printf(\"# " + what + ": found %ld, expected " + expected + "\\n\", value);");
+        add("return report(" + passes + ");");
+    }
+
+    private void add(String line) {
+        lines.add(indent + line);
+    }
+
+    private String expression(Call call) throws NoShortForm {
+        return Templates.fill(Templates.of(call).get(0), values(call));
+    }
+
+    /** The values of all placeholders for a call. In an access, {@code i} counts pages and {@code g} granules. */
+    Map<String, Object> values(Call call) {
+        Map<String, Object> values = new HashMap<>();
+        for (Arg arg : Arg.values()) {
+            values.put(arg.text(), (call.type().takes(arg) ? call : program.setup()).get(arg));
+        }
+        long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        String page = call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})";
+        String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
+        boolean tags = call.type().takes(Arg.TAG);
+        String value = tags ? "{tag}" : "{data}";
+        String added = (call.has(Arg.VARY) && call.has(Arg.LEN) ? " + i" : "")
+                + (call.is(Arg.VARY, "by-granule") ? " + " + granule + " + " + granule + " / " + Content.TAGS : "");
+        values.put("range", "PAGE({va}), {len} * SIZE");
+        values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
+        values.put(
+                "value", added.isEmpty() ? value : "(" + value + added + ") % " + (tags ? Content.TAGS : Content.TORN));
+        values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
+        values.put("name", cex.finding().failure().title().replaceAll("[^\\w :.-]", "_"));
+        values.put("page-size", cex.pageSize());
+        values.put("unit", unit);
+        values.put("unit-kb", unit / 1024);
+        values.put("spread", unit > 4096 ? 1 : 0);
+        // For the file, and for a copy and a reservation in each process.
+        values.put(
+                "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
+        values.put("copied", Content.COPIED);
+        return values;
+    }
+}

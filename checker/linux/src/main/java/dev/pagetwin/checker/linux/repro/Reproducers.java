@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.linux.repro;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.SetupException;
+import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.text.CReproducer;
+import dev.pagetwin.checker.kernel.text.KernelCex;
+import dev.pagetwin.checker.kernel.vm.GuestException;
+import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
+import dev.pagetwin.checker.linux.build.UserProgram;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.stop.Unsupported;
+import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+
+/** Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict. */
+public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig base, Stop stop) {
+    /** Of about four million instructions each. */
+    private static final int MAX_SLICES = 100;
+
+    /** @param note how a short program was confirmed, or why this is the long one */
+    public record Reproducer(String source, String note) {}
+
+    /**
+     * The short program if it fails on the patched kernel and passes on the base, or else the long one.
+     *
+     * @param runner has the patched kernel
+     */
+    public Reproducer of(KernelCex cex, Runner runner) {
+        try {
+            ShortReproducer program = ShortReproducer.of(cex, runner);
+            Call setup = cex.finding().program().setup();
+            runner.run(selectSwap(setup));
+            String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
+            byte[] archive = compile("reproducer.c", program.source(), program.argumentsWith(device));
+            require("fails", run(patched, archive, setup), "with the patch");
+            require("passes", run(base, archive, setup), "on the base");
+            return new Reproducer(
+                    program.source(),
+                    "It has " + program.source().lines().count()
+                            + " lines, fails with the patch and passes on the base.");
+        } catch (NoShortForm e) {
+            return longOne(cex, "There is no short one: ", e);
+        } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
+            return longOne(cex, "A short one could not be tried: ", e);
+        }
+    }
+
+    private static Reproducer longOne(KernelCex cex, String why, Exception e) {
+        return new Reproducer(CReproducer.of(cex), "It runs as init of a VM. " + why + e.getMessage() + ".");
+    }
+
+    /** Throws unless the program's KTAP result is the wanted one. */
+    static void require(String wanted, String output, String where) throws NoShortForm {
+        String line = output.lines()
+                .filter(any -> any.matches("(not )?ok 1 .*"))
+                .findFirst()
+                .orElse("");
+        String found = line.isEmpty()
+                ? "gives no result"
+                : line.startsWith("not")
+                        ? "fails"
+                        : line.contains("# SKIP") ? line.replaceFirst(".*# SKIP (.*)", "is skipped ($1)") : "passes";
+        if (!found.equals(wanted)) {
+            throw new NoShortForm("an ordinary program " + found + " " + where);
+        }
+    }
+
+    /** The reproducer has to make every other setting itself. */
+    private static Program selectSwap(Call setup) {
+        return new Program(Call.of(CallType.SETUP).with(Arg.SWAP, setup.get(Arg.SWAP)), List.of());
+    }
+
+    byte[] compile(String name, String source, List<String> arguments) {
+        ByteArrayOutputStream archive = new ByteArrayOutputStream();
+        Directories.beside(
+                Directories.parent(patched.initramfs()),
+                work -> archive.write(builder.build(
+                        new UserProgram(Files.writeString(work.resolve(name), source), arguments, null))));
+        return archive.toByteArray();
+    }
+
+    /** Returns the output. No monitor watches, since one could end the run before the program has seen the failure. */
+    String run(VmConfig kernel, byte[] archive, Call setup) {
+        builder.progress().at("confirming the C reproducer", 0, 0);
+        StringBuilder output = new StringBuilder();
+        Directories.beside(Directories.parent(kernel.initramfs()), work -> {
+            Path initramfs = Files.write(
+                    Files.copy(kernel.initramfs(), work.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+            try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
+                runner.run(selectSwap(setup));
+                Trace slice = runner.vm().execute(0);
+                output.append(slice.text());
+                for (int i = 0;
+                        i < MAX_SLICES
+                                && slice.completion(0) == null
+                                && slice.end() == Trace.End.DONE
+                                && !stop.requested();
+                        i++) {
+                    slice = runner.vm().proceed();
+                    output.append(slice.text());
+                }
+            }
+        });
+        return output.toString();
+    }
+}
