@@ -26,6 +26,7 @@ enum {
 	NR_write = 64,
 	NR_pread = 67,
 	NR_pwrite = 68,
+	NR_sendfile = 71,
 	NR_vmsplice = 75,
 	NR_fstat = 80,
 	NR_splice = 76,

@@ -7,7 +7,7 @@ enum {
 	POLL_PERIOD = 5 * MILLISECOND
 };
 
-static const char *const temporary_directories[] = { "/tmp", "/dev/shm" };
+static const char *const temporary_directories[] = { "/tmp", "/dev/shm", "/work" };
 
 struct command {
 	int pid;
@@ -33,17 +33,34 @@ static __attribute__((noinline)) void exec_command(int output)
 	sys(dup3, output, 2);
 	sys(close_range, 3, ~0U);
 	sys(setsid, 0);
-	sys(chdir, "/tmp");
+	sys(chdir, "/work");
 	sys(rt_sigprocmask, SIG_SETMASK, &no_signals, NULL, sizeof(no_signals));
 	echo(CGROUP "cgroup.procs", "0");
 	print(2, "execve: error %d\n", (int)-sys(execve, words[0], words, environment));
 	sys(exit_group, 127);
 }
 
+/* Tests of the page cache need a disk. Each run gets a new file system. */
+static void mount_work_disk(void)
+{
+	int image = open("/" COMMAND_DISK, O_RDONLY), disk;
+
+	if (read_number("/sys/block/zram3/disksize", "") < 0) {
+		read_number("/sys/class/zram-control/hot_add", "");
+		echo("/sys/block/zram3/disksize", "%dM", COMMAND_DISK_MEGABYTES);
+	}
+	disk = open("/dev/zram3", O_WRONLY);
+	sys(sendfile, disk, image, NULL, COMMAND_DISK_MEGABYTES << 20);
+	sys(close, disk);
+	sys(close, image);
+	mount("/dev/zram3", "/work", "ext4");
+}
+
 static void start_command(struct thread *self, struct command *command, long delay)
 {
 	for (int i = 0; i < ARRAY_SIZE(temporary_directories); i++)
 		mount("none", temporary_directories[i], "tmpfs");
+	mount_work_disk();
 	sleep(0, delay);
 	sys(pipe2, command->pipe);
 	sys(fcntl, command->pipe[0], F_SETFL, O_NONBLOCK);
@@ -79,6 +96,7 @@ static void clean_up_command(struct thread *self, struct command *command)
 {
 	set_priority(self, 0);
 	sys(close, command->pipe[0]);
+	sys(umount2, "/work", MNT_DETACH);
 	for (int i = 0; i < ARRAY_SIZE(temporary_directories); i++)
 		sys(umount2, temporary_directories[i], MNT_DETACH);
 	echo(VM "drop_caches", "3");

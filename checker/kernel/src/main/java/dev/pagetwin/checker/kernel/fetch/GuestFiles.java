@@ -8,6 +8,7 @@ import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.vm.Disk;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -77,7 +79,10 @@ record GuestFiles(KernelCache cache) {
                 if (mke2fs != null) {
                     for (Disk disk : Disk.values()) {
                         Directories.beside(
-                                cache.scratch(), work -> archive.file(disk.image(), make(disk, mke2fs, work)));
+                                cache.scratch(),
+                                work -> archive.file(
+                                        disk.image(),
+                                        Files.readAllBytes(make(disk.image(), disk.arguments(), mke2fs, work))));
                     }
                 }
                 AtomicFile.write(initramfs, archive.end());
@@ -89,15 +94,30 @@ record GuestFiles(KernelCache cache) {
         }
     }
 
+    /** With these features all metadata is in the first megabyte. Without mke2fs the guest takes a tmpfs. */
+    Cpio workDisk() {
+        Cpio archive = new Cpio();
+        String arguments =
+                "-t ext4 -O none,extent,filetype,large_file,flex_bg,sparse_super2 -b 4096 -I 256 -N 2048 -m 0 disk "
+                        + Protocol.COMMAND_DISK_MEGABYTES + "M";
+        Optional.ofNullable(mke2fs())
+                .ifPresent(mke2fs -> Directories.beside(cache.scratch(), work -> {
+                    try (InputStream disk = Files.newInputStream(make("disk", arguments, mke2fs, work))) {
+                        archive.file(Protocol.COMMAND_DISK, disk.readNBytes(1 << 20));
+                    }
+                }));
+        return archive;
+    }
+
     private static @Nullable Path mke2fs() {
         Path system = Path.of("/sbin/mke2fs");
         return Files.isExecutable(system) ? system : Subprocess.onPath("mke2fs");
     }
 
     /** A fixed time, UUID and hash seed give the same bytes every time. */
-    private static byte[] make(Disk disk, Path mke2fs, Path work) throws IOException {
+    private static Path make(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
-        command.addAll(List.of((IDENTITY + " " + disk.arguments()).split(" ")));
+        command.addAll(List.of((IDENTITY + " " + arguments).split(" ")));
         Subprocess.Result result = new Subprocess(command)
                 .with("E2FSPROGS_FAKE_TIME", "1700000000")
                 .in(work)
@@ -105,7 +125,7 @@ record GuestFiles(KernelCache cache) {
         if (!result.succeeded()) {
             throw new SetupException(mke2fs + ": " + result.errorLine());
         }
-        return Files.readAllBytes(work.resolve(disk.image()));
+        return work.resolve(image);
     }
 
     private Path file(String name) {

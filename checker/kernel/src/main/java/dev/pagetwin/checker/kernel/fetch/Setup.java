@@ -5,6 +5,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Sandbox;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmHost;
@@ -141,6 +142,11 @@ public final class Setup {
     /** The tools that build a kernel. */
     public Toolchain toolchain() {
         return locked(this::compiler);
+    }
+
+    /** Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}. */
+    public Cpio programArchive() {
+        return locked(new GuestFiles(cache)::workDisk);
     }
 
     /** A sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist. */

@@ -83,11 +83,12 @@ public final class ProgramMonitor {
         Usage initial = leaks ? Usage.read(runner.vm()) : Usage.NONE;
         runner.vm().reset();
         long status = once(start * START_DISTANCE);
-        String text = log.isEmpty() ? output.toString() : output.toString().stripTrailing() + log;
+        String text = output.toString();
+        String printed = log.toString();
         String checked = String.format(
                 Locale.ROOT, "%,d instructions, %,d MMU events, %,d states", instructions, events, states);
         checked += leaks && passes() ? "; " + findLeaks(initial) : "";
-        return new Execution(text, status, failures, unfinished, checked);
+        return new Execution(text, printed, status, failures, unfinished, checked);
     }
 
     private boolean passes() {
@@ -154,7 +155,7 @@ public final class ProgramMonitor {
         if (last || slice.console().isEmpty() || slice.end() != Trace.End.DONE || console.length() > MAX_OUTPUT) {
             failure = Crashes.find(slice, console, 0, stack -> runner.symbols().stack(stack));
             if (failure == null && log.length() < MAX_OUTPUT) {
-                console.lines().forEach(line -> log.append("\nkernel: ").append(line));
+                log.append(console);
             }
             console = "";
         }

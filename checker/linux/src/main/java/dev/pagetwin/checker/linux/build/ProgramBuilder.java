@@ -58,7 +58,7 @@ public record ProgramBuilder(
      * @throws BadInput with the compiler's error, or if a file or a library is missing
      */
     public byte[] build(UserProgram program) {
-        Cpio archive = new Cpio().directory("bin").directory("lib");
+        Cpio archive = setup.programArchive().directory("bin").directory("lib");
         String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache builds = new BuildCache(cache)) {
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");

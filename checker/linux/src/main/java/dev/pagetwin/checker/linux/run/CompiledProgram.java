@@ -42,6 +42,7 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
 
     private static final String HUGETLB_POOL = "hugepagesz=2M hugepages=16 ";
     private static final int LINES_SHOWN = 30;
+    private static final int LOG_LINES_SHOWN = 10;
 
     /** Runs it in guests of its own. Returns the instructions that it ran on the base. */
     BitSet run(KernelRun run) {
@@ -100,20 +101,27 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
                 .lines()
                 .map(line -> line.replaceAll("[^\t -~]", "?"))
                 .toList();
+        List<String> log =
+                judged.run().log().lines().map(line -> "  kernel: " + line).toList();
         List<String> lines = new ArrayList<>();
         if (withheld) {
             lines.add(Redaction.ADVICE.replace("calls", "details"));
         } else {
             output.stream().skip(Math.max(0, output.size() - LINES_SHOWN)).forEach(line -> lines.add("  | " + line));
+            log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
         Runnable write = () -> {
             if (withheld) {
                 KernelFailures.createPrivate(directory);
             }
             Stream<String> failures = judged.run().failures().stream().map(one -> one.text() + "\n" + one.detail());
-            Output.write(file, Stream.concat(output.stream(), failures).collect(Collectors.joining("\n", "", "\n")));
+            Output.write(
+                    file,
+                    Stream.concat(Stream.concat(output.stream(), log.stream()), failures)
+                            .collect(Collectors.joining("\n", "", "\n")));
         };
-        if ((withheld || output.size() > LINES_SHOWN) && run.context().tryWrite(write)) {
+        if ((withheld || output.size() > LINES_SHOWN || log.size() > LOG_LINES_SHOWN)
+                && run.context().tryWrite(write)) {
             lines.add("  complete output: " + file);
         }
         Optional.ofNullable(judged.onBase()).ifPresent(base -> lines.add("  base: " + summary(base)));
@@ -145,7 +153,10 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
         for (Problem problem : judged.problems()) {
             Failure failure = problem.failure();
             String doubt = switch (problem.blame()) {
-                case NEW -> "";
+                case NEW ->
+                    old && failure == null && judged.onBase() == null
+                            ? "; without a base, this guest may be the cause"
+                            : "";
                 case KNOWN -> "; the base fails too";
                 case UNSTEADY -> "; it depends on the start time";
                 case UNCOMPARED -> "; the program does not finish on the base";

@@ -9,7 +9,9 @@ selftests=$work/src/tools/testing/selftests
 
 # A cross compiler looks into its own libc before a sysroot, so every directory is named.
 libc=
+set -- -lm
 if [ -d "$sysroot" ]; then
+  set -- -lm -lcap -lnuma -luring
   libc="--sysroot='$sysroot' -B'$sysroot/usr/lib/aarch64-linux-gnu' -nostdinc"
   for directory in "$("${prefix}gcc" -print-file-name=include)" "$sysroot/usr/include/aarch64-linux-gnu" "$sysroot/usr/include"; do
     libc="$libc -idirafter '$directory'"
@@ -27,7 +29,7 @@ headers)
   mv objects/usr/include result
   ;;
 file)
-  ./cc -O1 -march=armv8.5-a+memtag -pthread -o result "./$file" -lm ${libc:+-lcap -lnuma -luring}
+  ./cc -O1 -march=armv8.5-a+memtag -pthread -o result "./$file" "$@"
   ;;
 selftest)
   cd "src/${file%/*}"
