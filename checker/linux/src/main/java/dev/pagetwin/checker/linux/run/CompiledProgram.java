@@ -110,6 +110,9 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
             output.stream().skip(Math.max(0, output.size() - LINES_SHOWN)).forEach(line -> lines.add("  | " + line));
             log.stream().limit(LOG_LINES_SHOWN).forEach(lines::add);
         }
+        if (judged.run().failures().stream().anyMatch(one -> one.kind() == Failure.Kind.LEAK)) {
+            lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
+        }
         Runnable write = () -> {
             if (withheld) {
                 KernelFailures.createPrivate(directory);
