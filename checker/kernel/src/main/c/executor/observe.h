@@ -34,10 +34,9 @@ static u64 read_entry(int fd, u64 index)
 	return entry;
 }
 
-static void observe_pages(struct thread *self)
+static void observe_pages(struct thread *self, int va, int len)
 {
-	const struct call *call = &self->call;
-	int pages[SAMPLES] = { call->va, call->va + call->len / 2, call->va + call->len - 1 };
+	int pages[SAMPLES] = { va, va + len / 2, va + len - 1 };
 	struct page_state *states = self->message.pages;
 	int pagemap = open("/proc/self/pagemap", O_RDONLY);
 	u64 pointers[SAMPLES];
@@ -60,6 +59,12 @@ static void observe_pages(struct thread *self)
 	}
 	sys(close, pagemap);
 	send(self, MESSAGE_PAGE_STATES, SAMPLES * sizeof(*states));
+}
+
+static void observe_each_page(struct thread *self, int va, int len)
+{
+	for (; len > 0; va += SAMPLES, len -= SAMPLES)
+		observe_pages(self, va, len < SAMPLES ? len : SAMPLES);
 }
 
 static void observe_process(struct thread *self)
@@ -133,7 +138,9 @@ static void observe_system(struct thread *self)
 static long do_observe(struct thread *self)
 {
 	if (self->call.view == ARG_VIEW_PAGES)
-		observe_pages(self);
+		observe_pages(self, self->call.va, self->call.len);
+	else if (self->call.view == ARG_VIEW_EACH)
+		observe_each_page(self, self->call.va, self->call.len);
 	else if (self->call.view == ARG_VIEW_PROCESS)
 		observe_process(self);
 	else if (self->call.view == ARG_VIEW_FILE)

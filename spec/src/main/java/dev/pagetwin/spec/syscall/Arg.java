@@ -45,8 +45,8 @@ public enum Arg {
                     + " thp-max-ptes-none fault-around ksm-smart-scan zswap-shrinker proactive-compaction"
                     + " hugetlb-pool"),
     VIEW(
-            "what is reported: three pages, the process's VMAs, the system's counters, or the file's holes",
-            "pages process system file"),
+            "what is reported: three pages, the process's VMAs, the system's counters, the file's holes, or each page",
+            "pages process system file each"),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
     PAGES("the size of the test range and of the program's file", 1, 8192),

@@ -53,6 +53,7 @@ class RunLitmusTest {
                 .contains("the calls ran mm/munmap.c:", "no behaviour change");
         assertThat(run(ExitCode.PASS, "", "mmap race=1 delay=99999; sleep"))
                 .contains("the calls ran no changed line", "the calls of a race never overlapped");
+        assertThat(run(ExitCode.PASS, "", "mmap; munmap fail-nth=99")).contains("fail-nth injected no failure");
     }
 
     @Test
@@ -96,6 +97,13 @@ class RunLitmusTest {
         assertThat(run(ExitCode.INCONCLUSIVE, "", "mmap len=7; mlock len=7"))
                 .contains("no outcome for 1 case", "same-on-base")
                 .doesNotContain("len=7");
+    }
+
+    @Test
+    void theRunsNextToABugOfTheBaseAreNotListed() {
+        assertThat(run(ExitCode.INCONCLUSIVE, "", "for n in 6,7; mmap len=7; mlock len=$n", "--trace"))
+                .contains("the trace of a possible security bug")
+                .doesNotContain("mlock mm=A");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.litmus;
 
 import dev.pagetwin.checker.kernel.observe.Answer;
+import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.text.Phrases;
@@ -240,7 +241,9 @@ final class LitmusParser {
             text.append(" " + substituted(word).replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
             at(word, () -> Call.parse(text.toString()));
         }
-        return Call.parse(text.toString());
+        Call call = Call.parse(text.toString());
+        // A search samples three pages, but a claim is about all.
+        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) && call.len() > Protocol.SAMPLES ? call.with(Arg.VIEW, "each") : call;
     }
 
     private String substituted(Word word) {

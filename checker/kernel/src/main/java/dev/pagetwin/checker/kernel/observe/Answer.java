@@ -45,7 +45,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         if (call.type().access()) {
             names.add(SIGNAL);
             fields(call).forEach(field -> names.add(Output.lower(field)));
-        } else if (call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
+        } else if (!PageState.reported(call).isEmpty()) {
             names.addAll(PageState.EMPTY.facts().keySet());
         }
         return call.has(Arg.KILL) ? List.of() : names;
@@ -87,7 +87,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         PageState.of(program, trace, number).stream()
                 .distinct()
                 .forEach(page -> page.facts().forEach(add));
-        if (call.has(Arg.VIEW) && !call.is(Arg.VIEW, "system")) {
+        if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
             Behaviour.of(new Program(program.setup(), program.calls().subList(0, number)), trace, number, Map.of())
                     .values()
                     .forEach((one, value) -> add.accept(

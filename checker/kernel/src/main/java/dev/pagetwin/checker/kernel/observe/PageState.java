@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.kernel.observe;
 
-import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -86,14 +87,23 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return List.of(va, va + len / 2, va + len - 1);
     }
 
+    /** The pages that a call reports. Empty unless it observes pages. */
+    public static List<Integer> reported(Call call) {
+        if (call.is(Arg.VIEW, "each")) {
+            return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
+        }
+        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) ? samples(call.va(), call.len()) : List.of();
+    }
+
     /** What call {@code index} of a program, counted from 1, has reported. Empty unless it observed pages. */
     public static List<PageState> of(Program program, Trace trace, int index) {
         long[] words = trace.pageStates(index);
         long[] descriptors = trace.pageTables(index);
         Call call = program.calls().get(index - 1);
         List<PageState> states = new ArrayList<>();
-        for (int i = 0; words != null && descriptors != null && i < Protocol.SAMPLES; i++) {
-            int page = samples(call.va(), call.len()).get(i);
+        List<Integer> pages = reported(call);
+        for (int i = 0; words != null && descriptors != null && i < Math.min(pages.size(), words.length / WORDS); i++) {
+            int page = pages.get(i);
             int at = i * WORDS;
             states.add(new PageState(
                     call.mm(),

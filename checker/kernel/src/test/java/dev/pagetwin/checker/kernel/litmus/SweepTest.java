@@ -175,6 +175,13 @@ class SweepTest {
     }
 
     @Test
+    void aClaimIsAboutEachPageThatIsObserved() {
+        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null).brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:present does not hold for n=0..7");
+    }
+
+    @Test
     void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
         OutcomeTable table =
                 table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);

@@ -56,7 +56,7 @@ final class FakePages {
 
     /** The words of {@code struct page_state} for each page that a call observes. */
     long[] observed(Call call) {
-        return PageState.samples(call.va(), call.len()).stream()
+        return PageState.reported(call).stream()
                 .flatMapToLong(va -> LongStream.of(entries[call.mm()][va], flags, 0, 0, 0))
                 .toArray();
     }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.kernel.vm;
 
 import dev.pagetwin.checker.kernel.observe.LeakCounter;
+import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
 import dev.pagetwin.checker.kernel.vm.SeededBug.Effect;
 import dev.pagetwin.spec.syscall.Arg;
@@ -209,7 +210,7 @@ public final class FakeVm implements Vm {
     private static void observe(
             Answer answer, Program program, int index, FakePages pages, Map<String, Integer> events) {
         Call call = program.calls().get(index - 1);
-        if (call.is(Arg.VIEW, "pages")) {
+        if (!PageState.reported(call).isEmpty()) {
             int basePages = program.setup().get(Arg.PAGES) << program.setup().get(Arg.HUGETLB);
             answer.send(Protocol.Message.PAGE_STATES, index, pages.observed(call));
             answer.send(Protocol.Message.PAGE_TABLES, index, pages.descriptors(basePages));

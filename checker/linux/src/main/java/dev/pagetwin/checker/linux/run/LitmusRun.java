@@ -210,8 +210,7 @@ final class LitmusRun {
 
     /** The kernel log and the trace of one run for each outcome, and of the failing one. */
     private List<String> listings(List<Program> examples, @Nullable Bug bug) {
-        if (bug != null && run.failures().of(bug).withheld(bug.finding())
-                || triage.ofBase().stream().anyMatch(finding -> Redaction.withholds(finding, false))) {
+        if (triage.withholdsAny()) {
             return debugger.withheld().lines().toList();
         }
         Map<String, String> listings = new LinkedHashMap<>();
@@ -274,6 +273,9 @@ final class LitmusRun {
         lines.addAll(skipped);
         if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0 && !triage.endedEarly()) {
             run.summary().caveat("the calls of a race never overlapped");
+        }
+        if (counts.get(Statistics.INJECTED) == 0 && !triage.endedEarly() && test.cases().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
+            run.summary().caveat("fail-nth injected no failure in a test");
         }
         if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
             run.summary().caveat("some runs were unchecked");

@@ -135,6 +135,12 @@ final class Triage implements Scheduler.Listener {
         return List.copyOf(ofBase.values());
     }
 
+    /** Whether a failure of either kernel may be a security bug of a released one. */
+    boolean withholdsAny() {
+        return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
+                || ofBase().stream().anyMatch(finding -> Redaction.withholds(finding, false));
+    }
+
     boolean allKnown() {
         return bugs.all().stream().allMatch(Bug::known);
     }
