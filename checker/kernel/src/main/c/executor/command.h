@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Runs a user's program. The host asks for one slice of the run at a time, and judges it. */
 
+#define CONSOLE_LEVEL "/proc/sys/kernel/printk"
+
 enum {
 	SUPERVISOR_PRIORITY = 99,
 	SLICE_INSTRUCTIONS = 4000000,
@@ -15,6 +17,7 @@ struct command {
 	/* Negative while it runs. */
 	int wait_status;
 	long deadline;
+	int console_level;
 };
 
 static __attribute__((noinline)) void exec_command(int output)
@@ -62,6 +65,9 @@ static void start_command(struct thread *self, struct command *command, long del
 		mount("none", temporary_directories[i], "tmpfs");
 	mount_work_disk();
 	sleep(0, delay);
+	/* The host reads the program's kernel log from the console. */
+	command->console_level = read_number(CONSOLE_LEVEL, "");
+	echo(CONSOLE_LEVEL, "8");
 	sys(pipe2, command->pipe);
 	sys(fcntl, command->pipe[0], F_SETFL, O_NONBLOCK);
 	set_priority(self, SUPERVISOR_PRIORITY);
@@ -94,6 +100,8 @@ static int poll_command(struct thread *self, struct command *command)
 /* Its files and what they have left in caches are no leak. */
 static void clean_up_command(struct thread *self, struct command *command)
 {
+	flush_console();
+	echo(CONSOLE_LEVEL, "%d", command->console_level);
 	set_priority(self, 0);
 	sys(close, command->pipe[0]);
 	sys(umount2, "/work", MNT_DETACH);

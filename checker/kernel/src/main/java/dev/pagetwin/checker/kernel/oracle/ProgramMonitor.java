@@ -128,12 +128,15 @@ public final class ProgramMonitor {
         Usage usage = Usage.read(runner.vm());
         Map<String, Long> least = usage.growthSince(initial);
         int runs = 1;
-        for (; runs < Runner.LEAK_READINGS && !least.isEmpty(); runs++) {
+        for (; runs <= Runner.LEAK_READINGS && !least.isEmpty(); runs++) {
             once(0);
             Usage before = usage;
             usage = passes() ? Usage.read(runner.vm()) : Usage.NONE;
             Map<String, Long> more = usage.growthSince(before);
-            least.keySet().retainAll(more.keySet());
+            // The second run frees some of what the first has left, which would hide a small leak.
+            if (runs > 1 || !passes()) {
+                least.keySet().retainAll(more.keySet());
+            }
             least.replaceAll((counter, amount) -> Math.min(amount, more.getOrDefault(counter, amount)));
         }
         failures.addAll(runner.leaks(least));

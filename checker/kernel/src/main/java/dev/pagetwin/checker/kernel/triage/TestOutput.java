@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * @param skipped whether the whole program skipped itself
  */
 public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean skipped) {
-    private static final Pattern RESULT = Pattern.compile("(not )?ok (\\d{1,9})\\b.*");
+    private static final Pattern RESULT = Pattern.compile("(not )?ok(?: (\\d{1,9})\\b.*| .*)?");
     private static final Pattern PLAN = Pattern.compile("1\\.\\.(\\d{1,9})\\b.*");
 
     /** The wait status of {@code KSFT_SKIP}. */
@@ -35,13 +35,15 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         for (String line : run.output().lines().toList()) {
             Matcher result = RESULT.matcher(line);
             Matcher planned = PLAN.matcher(line);
-            if (result.matches()) {
+            // Without a plan, a line that merely starts with "ok" is prose.
+            if (result.matches() && (result.group(2) != null || plan >= 0 || line.matches("not.*|ok( -.*)?"))) {
+                String number = result.group(2);
                 Verdict verdict = line.matches("(?i).*# *(SKIP|TODO)\\b.*")
                         ? Verdict.SKIP
                         : line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? Verdict.PASS : Verdict.FAIL;
                 // A child process repeats its parent's numbers.
                 cases.merge(
-                        Integer.parseInt(String.valueOf(result.group(2))),
+                        number == null ? cases.size() + 1 : Integer.parseInt(number),
                         new Case(verdict, line),
                         (one, other) -> one.verdict == Verdict.FAIL ? one : other);
             } else if (planned.matches()) {

@@ -33,6 +33,7 @@ class ProgramMonitorTest {
     @CsvSource({
         "warning early on mmap, WARNING in early",
         "warning late on munmap, WARNING in late",
+        "leak 4 committed memory on mmap; leftover 8 committed memory on mmap, leaked committed memory",
         "leak 4 committed memory on mmap, leaked committed memory"
     })
     void findsWhatTheProgramCannotSee(String kernel, String title) {

@@ -48,6 +48,8 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         PAUSING_LEAK,
         /** The leak counter grows by 1, until it has reached the amount. This is no bug. */
         CACHE,
+        /** The leak counter is higher by the amount until the second strike. This is no bug. */
+        LEFTOVER,
         /** The event of that name in /proc/vmstat rises by the amount. */
         COUNT,
         /** The same, but only in a program that never sleeps. */
@@ -108,6 +110,7 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         return switch (effect) {
             case LEAK -> (long) amount * strikes;
             case PAUSING_LEAK -> (long) amount * (strikes - strikes / 5);
+            case LEFTOVER -> strikes == 1 ? amount : 0;
             case CACHE -> Math.min(amount, strikes);
             default -> 0;
         };

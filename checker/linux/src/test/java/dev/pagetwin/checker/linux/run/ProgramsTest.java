@@ -58,6 +58,8 @@ class ProgramsTest {
         0,ok 1,Bail out!         |                  | false | FAIL: the program bailed out
         0,1..2,ok 1              |                  | false | FAIL: the program ended after 1 of 2 cases
         256,1..1,not ok 1,Bail out! |               | false | FAIL: not ok 1
+        0,not ok - a             |                  | false | FAIL: not ok - a
+        0,1..2,ok a,ok           |                  | false | PASS: 2 passed, 0 failed, 0 skipped
         0,not ok 1,ok 1          |                  | false | FAIL: not ok 1
         256,not ok 1             |                  | true  | INCONCLUSIVE: not ok 1; without a base, this guest may be the cause
         -1                       | 0                | false | INCONCLUSIVE: the program has used up its time
