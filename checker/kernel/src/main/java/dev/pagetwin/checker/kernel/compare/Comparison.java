@@ -40,7 +40,8 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
     /** So many transitions that are due are compared after the search, each with another path or type of call. */
     private static final int LATE_COMPARISONS = 32;
 
-    private static final List<Disturbance> DISTURBANCES =
+    /** A difference must outlast each of these. */
+    public static final List<Disturbance> DISTURBANCES =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
     private static final Pattern NUMBER = Pattern.compile("[+-]?\\d{1,18}");

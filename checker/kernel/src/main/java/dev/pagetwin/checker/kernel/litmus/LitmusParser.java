@@ -34,6 +34,9 @@ final class LitmusParser {
     private static final List<String> CALLS =
             Stream.of(CallType.values()).map(CallType::text).toList();
 
+    /** Leaves room for the calls that a sweep adds. */
+    private static final int MAX_CALLS = Protocol.MAX_CALLS / 2;
+
     /** Lines and columns count from 1. */
     private record Word(int line, int column, String text) {}
 
@@ -101,6 +104,7 @@ final class LitmusParser {
                     new Word(first.line, first.column, "a second call " + label),
                     "another name, as in a: read");
             expect(!labelled || words.size() > 1, word(words, 1), "a call such as mmap");
+            expect(calls.size() < MAX_CALLS, first, "at most " + Phrases.count(MAX_CALLS, "call"));
             labels.add(label);
             calls.add(words.subList(labelled ? 1 : 0, words.size()));
         }
@@ -243,7 +247,9 @@ final class LitmusParser {
         }
         Call call = Call.parse(text.toString());
         // A search samples three pages, but a claim is about all.
-        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) && call.len() > Protocol.SAMPLES ? call.with(Arg.VIEW, "each") : call;
+        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) && call.len() > Protocol.SAMPLES
+                ? call.with(Arg.VIEW, "each")
+                : call;
     }
 
     private String substituted(Word word) {

@@ -59,7 +59,7 @@ public record OutcomeTable(
     }
 
     private boolean compared(Litmus.Case one) {
-        return base != null && one.comparable() && sweeps().allMatch(sweep -> sweep.whole(one));
+        return base != null && one.comparable() && !tested.timed(one) && sweeps().allMatch(sweep -> sweep.whole(one));
     }
 
     /** How many cases cannot be compared with the base. */

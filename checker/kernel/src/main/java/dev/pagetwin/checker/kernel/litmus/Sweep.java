@@ -2,7 +2,9 @@ package dev.pagetwin.checker.kernel.litmus;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.compare.Comparison;
 import dev.pagetwin.checker.kernel.observe.Answer;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.search.Engine;
 import dev.pagetwin.checker.kernel.search.Job;
@@ -30,9 +32,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -79,6 +83,7 @@ public final class Sweep {
     private final Deque<Pending> pending = new ArrayDeque<>();
     private final Map<Litmus.Case, Map<Answer, Row>> rows = new LinkedHashMap<>();
     private final Set<Litmus.Case> cutShort = new HashSet<>();
+    private final Set<Litmus.Case> timed = new HashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final Statistics statistics = new Statistics();
     private final BitSet coverage = new BitSet();
@@ -248,6 +253,60 @@ public final class Sweep {
                 }
             }
         }
+    }
+
+    /** Finds the cases that differ from another kernel's only in facts that a disturbance changes too. */
+    public void confirmAgainst(Sweep other) {
+        for (Litmus.Case one : List.copyOf(rows.keySet())) {
+            if (one.comparable()
+                    && whole(one)
+                    && other.whole(one)
+                    && !answers(one, Set.of()).equals(other.answers(one, Set.of()))) {
+                listener.at("confirming differences", 0, 0);
+                Set<String> unsteady = unsteady(one);
+                unsteady.addAll(other.unsteady(one));
+                if (answers(one, unsteady).equals(other.answers(one, unsteady))) {
+                    timed.add(one);
+                }
+            }
+        }
+    }
+
+    private Set<Map<String, List<String>>> answers(Litmus.Case one, Set<String> without) {
+        return rows(one).keySet().stream()
+                .map(answer -> answer.without(without))
+                .collect(Collectors.toSet());
+    }
+
+    /** A disturbance would move a race or an injected failure, so the case runs without them. */
+    private Set<String> unsteady(Litmus.Case one) {
+        Program plain = Variant.inSequence(new Program(
+                one.program().setup(),
+                one.program().calls().stream()
+                        .map(call -> call.with(Arg.FAIL_NTH, 0))
+                        .toList()));
+        List<Outcome> outcomes = new ArrayList<>(List.of(runner.run(plain)));
+        Comparison.DISTURBANCES.forEach(
+                by -> outcomes.add(runner.run(List.of(by.earlier(plain.setup())), by.delay(plain), false)));
+        outcomes.removeIf(outcome -> outcome.failure() != null || outcome.abandoned() != null);
+        List<Map<String, List<String>>> seen = new ArrayList<>();
+        for (Outcome outcome : outcomes) {
+            int last = outcome.program().calls().size();
+            List<Integer> numbers = IntStream.rangeClosed(last - plain.calls().size() + 1, last)
+                    .boxed()
+                    .toList();
+            seen.add(Answer.of(outcome.program(), outcome.trace(), numbers).without(Set.of()));
+        }
+        Set<String> names = new HashSet<>();
+        seen.forEach(facts -> names.addAll(facts.keySet()));
+        names.removeIf(name -> seen.stream()
+                .allMatch(facts -> Objects.equals(facts.get(name), seen.get(0).get(name))));
+        return names;
+    }
+
+    /** Whether {@link #confirmAgainst} has found this case. */
+    boolean timed(Litmus.Case one) {
+        return timed.contains(one);
     }
 
     private void submit(Litmus.Case one, Variant variant, IntStream delays) {

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,6 +55,15 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** Of a call, counted from 0. Never empty. */
     public List<String> values(int call, String fact) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
+    }
+
+    /** All facts but some, by names such as {@code 0:result}. */
+    public Map<String, List<String>> without(Set<String> names) {
+        Map<String, List<String>> all = new LinkedHashMap<>();
+        IntStream.range(0, calls.size())
+                .forEach(call -> calls.get(call).forEach((fact, values) -> all.put(call + ":" + fact, values)));
+        all.keySet().removeAll(names);
+        return all;
     }
 
     private static List<Content.Field> fields(Call call) {

@@ -337,7 +337,12 @@ public final class Trace {
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case WORK -> instructions += payload.getLong();
-            case PAGE_STATES -> pageStates.merge(call, longs(payload), (some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more)).toArray());
+            case PAGE_STATES ->
+                pageStates.merge(
+                        call,
+                        longs(payload),
+                        (some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more))
+                                .toArray());
             case COST -> costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong()));
             case TEXT ->
                 texts.computeIfAbsent(call, any -> new StringBuilder())

@@ -60,6 +60,12 @@ class LitmusTest {
     }
 
     @Test
+    void moreCallsThanTheExecutorTakesAreAMistake() {
+        assertThatThrownBy(() -> parse("mmap" + "; load".repeat(5000)))
+                .hasMessage("t:2049:1: found load, expected at most 2,048 calls");
+    }
+
+    @Test
     void theListingOfAReportIsATest() {
         Program program =
                 Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");

@@ -120,6 +120,19 @@ class SweepTest {
     }
 
     @Test
+    void aFactThatDependsOnTheStartTimeIsNoChangeAndHidesNoOther() {
+        OutcomeTable table = table(
+                "for n in 2,3; mmap len=$n; observe",
+                "small-folios on mmap len=2; large-folios on mmap len=3",
+                "small-folios on sleep, mmap");
+        table.tested().confirmAgainst(table.base());
+        assertThat(table.lines())
+                .filteredOn(line -> line.contains("only"))
+                .hasSize(2)
+                .allMatch(line -> line.contains("n=3"));
+    }
+
+    @Test
     void outcomesAreComparedCaseByCase() {
         OutcomeTable table = table(
                 "for n in 2..4; mmap len=$n; observe", "small-folios on mmap len=2", "small-folios on mmap len=3");
@@ -176,7 +189,8 @@ class SweepTest {
 
     @Test
     void aClaimIsAboutEachPageThatIsObserved() {
-        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null).brokenClaims())
+        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null)
+                        .brokenClaims())
                 .extracting(TestResult::text)
                 .containsExactly("FAIL: forbid o:present does not hold for n=0..7");
     }

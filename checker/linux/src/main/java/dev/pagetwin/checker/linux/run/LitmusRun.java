@@ -147,6 +147,7 @@ final class LitmusRun {
                     unpatched.lookFor(tested);
                     tested.lookFor(unpatched);
                 }
+                tested.confirmAgainst(unpatched);
                 base.coverage().or(unpatched.coverage());
                 return new OutcomeTable(test, tested, unpatched);
             }
@@ -274,7 +275,9 @@ final class LitmusRun {
         if (counts.get(Statistics.SCHEDULES) > 0 && counts.get(Statistics.OVERLAPPED) == 0 && !triage.endedEarly()) {
             run.summary().caveat("the calls of a race never overlapped");
         }
-        if (counts.get(Statistics.INJECTED) == 0 && !triage.endedEarly() && test.cases().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
+        if (counts.get(Statistics.INJECTED) == 0
+                && !triage.endedEarly()
+                && test.cases().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
             run.summary().caveat("fail-nth injected no failure in a test");
         }
         if (table.examples().stream().anyMatch(program -> program.uses(Arg.UNCHECKED))) {
@@ -283,8 +286,9 @@ final class LitmusRun {
         Sweep base = table.base();
         if (base != null && table.uncompared() > 0) {
             base.withoutOutcome().forEach(text -> lines.add("on the base, " + text));
-            lines.add(Phrases.count(table.uncompared(), "case")
-                    + " not compared with the base: a run has no outcome, or a delay or fail-nth is fixed");
+            lines.add(
+                    Phrases.count(table.uncompared(), "case")
+                            + " not compared with the base: a run has no outcome, a delay or fail-nth is fixed, or what differs depends on the start time");
             run.summary().caveat("some cases were not compared");
         }
         PatchCoverage coverage = built == null ? null : built.coverage();
