@@ -305,6 +305,12 @@ class CommandsTest {
     }
 
     @Test
+    void helpLeavesOutTheTargetOptionsThatACommandRejects() {
+        assertThat(Ran.of("run", "--help").out()).contains("--patch=").doesNotContain("--strategy", "--design=");
+        assertThat(Ran.of("check", "--help").out()).contains("--strategy", "--design=");
+    }
+
+    @Test
     void versionNamesTheProgram() {
         assertThat(Ran.of("--version").out()).startsWith("pagetwin ").contains("Java ");
     }

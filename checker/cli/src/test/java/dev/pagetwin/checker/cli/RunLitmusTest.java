@@ -102,8 +102,8 @@ class RunLitmusTest {
     @Test
     void theRunsNextToABugOfTheBaseAreNotListed() {
         assertThat(run(ExitCode.INCONCLUSIVE, "", "for n in 6,7; mmap len=7; mlock len=$n", "--trace"))
-                .contains("the trace of a possible security bug")
-                .doesNotContain("mlock mm=A");
+                .contains("the trace of a possible security bug", "so the outcomes are in")
+                .doesNotContain("mlock mm=A", "n=6");
     }
 
     @Test

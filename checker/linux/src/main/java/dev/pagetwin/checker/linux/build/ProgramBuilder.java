@@ -193,9 +193,13 @@ public record ProgramBuilder(
 
     /** Each is taken from beside the program, or else from the fetched libc. */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
-        Matcher needed = NEEDED.matcher(setup.toolchain()
-                .run(Directories.parent(object), "readelf", "-Wdl", object.toString())
-                .out());
+        Subprocess.Result headers =
+                setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
+        // readelf exits with 0 on a file that is cut short.
+        if (!headers.succeeded() || headers.err().contains("Error:")) {
+            throw new BadInput(object + ": found a damaged file, expected an arm64 binary; " + headers.errorLine());
+        }
+        Matcher needed = NEEDED.matcher(headers.out());
         while (needed.find()) {
             String name = String.valueOf(needed.group(1));
             if (added.add(name)) {

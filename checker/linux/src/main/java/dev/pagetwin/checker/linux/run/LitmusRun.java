@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
@@ -181,7 +182,7 @@ final class LitmusRun {
         Stream.ofNullable(table.base()).forEach(base -> base.samples().forEach(run::sample));
         List<String> lines = new ArrayList<>(
                 test.question().isEmpty() ? List.of() : Wrap.words("  ", Output.oneLine(test.question())));
-        lines.addAll(table.lines());
+        lines.addAll(triage.withholdsAny() ? withhold(table.lines()) : table.lines());
         extent(table).forEach(text -> lines.addAll(Wrap.words("  - ", text)));
         List<TestResult> claims = table.brokenClaims();
         Bug bug = triage.newBug();
@@ -207,6 +208,20 @@ final class LitmusRun {
                                                     + Path.of(test.name()).getFileName())),
                             strict);
         }
+    }
+
+    /** A table names calls, and the cases that pass. That tells which case has a possible security bug. */
+    private List<String> withhold(List<String> table) {
+        String text = String.join("\n", table) + "\n";
+        Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
+        boolean written = !table.isEmpty()
+                && run.context().tryWrite(() -> {
+                    KernelFailures.createPrivate(Directories.parent(file));
+                    Output.write(file, text);
+                });
+        return written
+                ? List.of("  A run has a possible security bug, so the outcomes are in", "  " + file)
+                : List.of();
     }
 
     /** The kernel log and the trace of one run for each outcome, and of the failing one. */
