@@ -399,11 +399,6 @@ static int may_be_table(u64 va)
 	return first_in_unit[unit];
 }
 
-int monitor_is_table(u64 va)
-{
-	return page_bits && may_be_table(va);
-}
-
 static int starts_page(u64 va)
 {
 	return va % (1UL << page_bits) == 0;

@@ -12,7 +12,4 @@ void monitor_instrument(void *instruction, u64 pc, u32 word);
 /* Sends the events since the last such message. */
 void monitor_emit(int call);
 
-/* Whether a kernel address is in the page table of a process. */
-int monitor_is_table(u64 va);
-
 #pragma GCC visibility pop

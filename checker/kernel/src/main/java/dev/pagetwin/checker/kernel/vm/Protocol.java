@@ -90,7 +90,7 @@ public final class Protocol {
             struct range { u64 address, size; };
             struct block { u32 first, count; };
             struct point { u32 delay, mark, context; };
-            struct touch { u64 location; int time, section, instruction, caller; u16 writes, blind, table, unused; };
+            struct touch { int time, section, instruction; };
             struct cost { u64 instructions, invalidations, interrupts; };
             struct event {
             \tu8 type, shift, cpu, cpus, atomic, bbm_level, page_bits, unused;

@@ -299,14 +299,9 @@ public final class FakeVm implements Vm {
             answer.send(
                     Protocol.Message.FOOTPRINT,
                     index,
-                    TEXT,
                     1L << 32 | kernel.window(),
-                    firstInstruction(call.type()),
-                    1,
-                    TEXT,
-                    2L << 32 | FakeKernel.CALL_DURATION,
-                    firstInstruction(call.type()),
-                    1);
+                    (long) FakeKernel.CALL_DURATION << 32 | firstInstruction(call.type()),
+                    (long) firstInstruction(call.type()) << 32 | 2);
         }
         long block = (long) BLOCK_INSTRUCTIONS << Integer.SIZE | firstInstruction(call.type());
         answer.send(Protocol.Message.COVERAGE, index, block);
