@@ -43,9 +43,9 @@ final class OptionGroups {
 
     private static String render(Help help) {
         List<OptionSpec> rest = new ArrayList<>(help.commandSpec().options());
-        String command = help.commandSpec().name();
-        rest.removeIf(one -> !command.equals("check") && one.longestName().matches("--fail-fast|--strategy")
-                || command.matches("run|review") && one.longestName().matches("--design|--classpath|--source"));
+        if (help.commandSpec().name().matches("run|review")) {
+            rest.removeIf(one -> one.longestName().matches("--fail-fast|--strategy|--design|--classpath|--source"));
+        }
         StringBuilder text = new StringBuilder();
         for (Group group : GROUPS) {
             List<OptionSpec> options = new ArrayList<>();
