@@ -32,6 +32,7 @@ enum {
 	NR_splice = 76,
 	NR_fsync = 82,
 	NR_personality = 92,
+	NR_exit = 93,
 	NR_exit_group = 94,
 	NR_futex = 98,
 	NR_timer_create = 107,
@@ -51,8 +52,10 @@ enum {
 	NR_reboot = 142,
 	NR_setsid = 157,
 	NR_prctl = 167,
+	NR_getcpu = 168,
 	NR_getpid = 172,
 	NR_gettid = 178,
+	NR_brk = 214,
 	NR_munmap = 215,
 	NR_mremap = 216,
 	NR_clone = 220,
@@ -102,6 +105,8 @@ enum {
 enum {
 	AT_FDCWD = -100,
 	AT_PAGESZ = 6,
+	AT_HWCAP2 = 26,
+	HWCAP2_MTE = 1 << 18,
 	O_RDONLY = 0,
 	O_WRONLY = 1,
 	O_RDWR = 2,
@@ -137,11 +142,14 @@ enum {
 	SIGCHLD = 17,
 	SIGSTOP = 19,
 	BUS_MCEERR_AR = 4,
+	SEGV_MTEAERR = 8,
 	SEGV_MTESERR = 9
 };
 enum {
 	SA_SIGINFO = 4,
+	SA_EXPOSE_TAGBITS = 0x800,
 	SA_NODEFER = 0x40000000,
+	SIG_IGN = 1,
 	SIG_BLOCK = 0,
 	SIG_SETMASK = 2,
 	SIGEV_THREAD_ID = 4,
@@ -151,6 +159,7 @@ enum {
 	CLONE_VM = 0x100,
 	CLONE_FILES = 0x400,
 	CLONE_SIGHAND = 0x800,
+	CLONE_VFORK = 0x4000,
 	CLONE_PARENT = 0x8000,
 	CLONE_THREAD = 0x10000
 };
@@ -168,15 +177,23 @@ enum {
 };
 enum {
 	PR_SET_TAGGED_ADDR_CTRL = 55,
+	PR_GET_TAGGED_ADDR_CTRL = 56,
 	PR_TAGGED_ADDR_ENABLE = 1,
 	PR_MTE_TCF_SYNC = 2,
+	PR_MTE_TCF_SHIFT = 1,
+	PR_MTE_TAG_SHIFT = 3,
+	TCO_SHIFT = 25,
 	TAG_SHIFT = 56,
 	GRANULE_SIZE = 16
 };
 enum {
 	PTRACE_TRACEME,
+	PTRACE_DETACH = 17,
 	PTRACE_PEEKMTETAGS = 33,
-	PTRACE_POKEMTETAGS
+	PTRACE_POKEMTETAGS,
+	PTRACE_GETREGSET = 0x4204,
+	PTRACE_SETREGSET,
+	NT_ARM_TAGGED_ADDR_CTRL = 0x409
 };
 enum {
 	PROT_READ = 1,
@@ -373,6 +390,12 @@ struct siginfo {
 	int signal;
 	int error;
 	int code;
+	u64 address;
+};
+
+struct ucontext {
+	u64 unused[23];
+	u64 registers[31], sp, pc;
 };
 
 #define PAGEMAP_PRESENT_BIT 63

@@ -714,6 +714,9 @@ static long prepare_call(struct thread *self)
 		return prepare_guest(self->process, self->call.log);
 	case CALL_PTRACE_PEEK:
 	case CALL_PTRACE_POKE:
+	case CALL_PTRACE_PEEK_RANGE:
+	case CALL_PTRACE_POKE_RANGE:
+	case CALL_MTE_REFUSAL:
 		/* The tracee shares our memory. */
 		self->tracee =
 			spawn(CLONE_VM | CLONE_FILES | SIGCHLD, self->stack, be_traced, NULL);
@@ -809,6 +812,12 @@ static long make_call(struct thread *self)
 	case CALL_UFFD_MOVE:
 	case CALL_UFFD_POISON:
 		return do_userfaultfd(own->uffd, call, address, size);
+	case CALL_MTE_STATE:
+	case CALL_MTE_ACCESS:
+	case CALL_MTE_POINTER:
+		return do_thread_call(call);
+	case CALL_MTE_REFUSAL:
+		return do_refusal(self);
 	case CALL_PROCESS_MADVISE:
 		return do_process_madvise(call, address, size);
 	case CALL_KSM:

@@ -22,6 +22,8 @@
 
 #include "observe.h"
 
+#include "mte.h"
+
 #include "calls.h"
 
 #include "program.h"

@@ -359,14 +359,14 @@ static void run_program(struct thread *self)
 	flush_console();
 }
 
-static u64 find_page_size(u64 *stack)
+static u64 auxiliary_value(u64 *stack, u64 type)
 {
 	u64 *word = stack + 1 + stack[0] + 1;
 
 	/* The auxiliary vector follows the environment. */
 	while (*word++)
 		;
-	while (word[0] != AT_PAGESZ)
+	while (word[0] && word[0] != type)
 		word += 2;
 	return word[1];
 }
@@ -388,13 +388,16 @@ static struct thread *initialize(u64 *stack)
 	u64 blocked = INIT_SIGNALS;
 	struct timespec time;
 
+	page_size = auxiliary_value(stack, AT_PAGESZ);
+	hwcap2 = auxiliary_value(stack, AT_HWCAP2);
+	if (same_text((char *)stack[1], HELPER_NAME))
+		continue_after_exec();
 	if (sys(getpid, 0) != 1) {
 		print(2,
 		      "Run this as init of a virtual machine: it overwrites swap devices and kills all processes.\n");
 		sys(exit_group, 2);
 	}
 	restart_with_fixed_layout(stack);
-	page_size = find_page_size(stack);
 	sys(mmap, shared, sizeof(*shared), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_LOCKED, -1);
 	sys(mlockall, MCL_CURRENT | MCL_ONFAULT);

@@ -31,6 +31,8 @@ struct thread {
 	int go;
 	int priority;
 	int tracee;
+	/* Where its request for the tags of a range has ended, in granules. */
+	u64 copied;
 	int repeating;
 	/* Where a fault in a memory access continues, and which fault it was. */
 	void *recovery[5];
@@ -71,7 +73,8 @@ struct process {
 static struct shared {
 	/* The code, page table and mailboxes of the KVM guests. */
 	u8 firmware[FIRMWARE_SIZE];
-	/* For direct I/O, by the first and by the second thread of a race. */
+	/* For direct I/O, by the first and by the second thread of a race. Calls that cannot
+	 * race use them for tags and stacks. */
 	u8 buffers[2][MAX_PAGE_SIZE];
 	struct process processes[PROCESSES];
 	struct thread init;

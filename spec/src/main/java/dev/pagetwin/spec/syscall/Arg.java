@@ -33,6 +33,27 @@ public enum Arg {
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
+    ENABLE("PR_TAGGED_ADDR_ENABLE"),
+    CHECKS("the tag check modes that the thread asks for", "none sync async both"),
+    INCLUDE("the include mask, with one bit for each tag", 0, (1 << Content.TAGS) - 1),
+    TCO("PSTATE.TCO is set"),
+    PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
+    /** In {@code switch} a thread with other settings runs. With {@code ptrace} a tracer sets them, in place of prctl(). */
+    ACROSS(
+            "what comes between the settings and the observation",
+            "nothing switch clone fork exec handler sigreturn ptrace"),
+    SHOW(
+            "what is returned, by default PR_GET_TAGGED_ADDR_CTRL",
+            "control regset tco generated-tags initial-tags hwcap"),
+    BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
+    SIGSEGV("how the thread takes SIGSEGV; tag-bits is SA_EXPOSE_TAGBITS", "handled tag-bits blocked ignored"),
+    IN(
+            "where the pointer goes, by default to mprotect()",
+            "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"),
+    OF(
+            "what is wrong, by default the unused arguments of prctl()",
+            "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
+                    + " peek-buffer poke-buffer iovec"),
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     WALK(

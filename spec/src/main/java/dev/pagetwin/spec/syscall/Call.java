@@ -65,6 +65,10 @@ public final class Call {
         return get(arg) != arg.min();
     }
 
+    String word(Arg arg) {
+        return arg.text(get(arg));
+    }
+
     public boolean is(Arg arg, String word) {
         return get(arg) == arg.parse(word);
     }

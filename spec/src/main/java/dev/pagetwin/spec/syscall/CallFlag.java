@@ -34,4 +34,9 @@ enum CallFlag {
     /** Two calls that have one of these in common cannot race. */
     static final List<CallFlag> EXCLUSIVE =
             List.of(BY_GUEST, USES_RING, USES_PIPE, USES_KSMD, USES_WATERMARKS, GROWS_FILE, NEEDS_FILE_SIZE);
+
+    /** Those of a call that is made only where it is defined, and that nothing interrupts. */
+    static CallFlag[] alone() {
+        return new CallFlag[] {ALWAYS_CHECKED, UNKILLABLE, NO_RACE};
+    }
 }

@@ -31,6 +31,8 @@ public enum CallType {
     MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
     DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
     PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE, CallFlag.UNKILLABLE),
+    PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY, CallFlag.alone()),
+    PTRACE_POKE_RANGE("ptrace.poke-range va len granule tag vary", TagRanges.COPY, CallFlag.alone()),
     PIN("pin va", Pins.PIN, CallFlag.KILLABLE, CallFlag.USES_RING, CallFlag.NEEDS_FILE_SIZE),
     DMA("dma va granule data", Pins.DMA, CallFlag.ALWAYS_CHECKED, CallFlag.USES_RING, CallFlag.TEARS),
     UNPIN("unpin", Pins.UNPIN, CallFlag.USES_RING),
@@ -39,14 +41,14 @@ public enum CallType {
     GUEST_STG("guest.stg va len granule tag vary log", Guests.WRITE, CallFlag.BY_GUEST),
     GUEST_STORE("guest.store va len granule data vary log", Guests.WRITE, CallFlag.BY_GUEST),
     GUEST_PEEK("guest.peek va granule log", Guests.LDG, CallFlag.BY_GUEST),
-    GUEST_POKE("guest.poke va granule tag", Guests.WRITE, CallFlag.BY_GUEST, CallFlag.NO_RACE),
+    GUEST_POKE("guest.poke va granule tag log", Guests.POKE, CallFlag.BY_GUEST, CallFlag.NO_RACE),
 
     MMAP(
             "mmap va len prot mte map off populate noreserve growsdown device wide beyond",
             Mappings.MMAP,
             CallFlag.KILLABLE),
     MUNMAP("munmap va len", Mappings.MUNMAP, CallFlag.KILLABLE),
-    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL, CallFlag.ALWAYS_CHECKED, CallFlag.UNKILLABLE, CallFlag.NO_RACE),
+    MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL, CallFlag.alone()),
     MPROTECT("mprotect va len prot mte", Mappings.MPROTECT, CallFlag.KILLABLE),
     MREMAP("mremap va len to grow dontunmap", Mappings.MREMAP, CallFlag.KILLABLE),
     MREMAP_FAR("mremap.far va off", Mappings.MREMAP_FAR),
@@ -81,6 +83,11 @@ public enum CallType {
     UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS),
     UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
     UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.KILLABLE, CallFlag.FILLS),
+
+    MTE_STATE("mte.state enable checks include tco across show", ThreadAbi.STATE, CallFlag.alone()),
+    MTE_ACCESS("mte.access enable checks tco preferred across by tag sigsegv", ThreadAbi.ACCESS, CallFlag.alone()),
+    MTE_POINTER("mte.pointer enable in tag", ThreadAbi.POINTER, CallFlag.alone()),
+    MTE_REFUSAL("mte.refusal of", ThreadAbi.REFUSAL, CallFlag.alone()),
 
     // Only unchecked programs make these.
     UFFD_POISON("uffd.poison va len", Rule.UNDEFINED),

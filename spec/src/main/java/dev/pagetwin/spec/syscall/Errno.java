@@ -38,6 +38,11 @@ public final class Errno {
                 : LATER.getOrDefault(-result, Long.toString(result));
     }
 
+    /** The inverse of {@link #text}, for one of the {@link #common} names. */
+    static long result(String name) {
+        return -1L - FIRST.indexOf(name);
+    }
+
     /** Whether {@link #text} gives this name to an error. */
     public static boolean isName(String name) {
         return FIRST.contains(name) || LATER.containsValue(name);

@@ -10,9 +10,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Errors {
     /** For a call with {@link Arg#ERROR}. */
     static final Rule RULE = Rule.observing(
-                    (memory, call) -> Arg.ERROR.text(call.get(Arg.ERROR)).equals(of(memory, call)),
-                    (memory, call, seen) -> Rule.returns(
-                            -1 - Errno.common().indexOf(Arg.ERROR.text(call.get(Arg.ERROR))), memory, seen))
+                    (memory, call) -> call.word(Arg.ERROR).equals(of(memory, call)),
+                    (memory, call, seen) -> Rule.returns(Errno.result(call.word(Arg.ERROR)), memory, seen))
             .limitedTo(Rule::noInjection);
 
     private Errors() {}
@@ -26,6 +25,7 @@ public final class Errors {
     private static @Nullable String of(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
         return switch (call.type()) {
+            case MMAP -> when(tagsDiskFile(memory, call), "EINVAL");
             case MPROTECT -> first.mapped() ? when(call.has(Arg.MTE) && memory.onDisk(first), "EINVAL") : "ENOMEM";
             case MLOCK, MUNLOCK -> when(!first.mapped() && !memory.hugetlb(), "ENOMEM");
             case MREMAP -> call.get(Arg.TO) == call.va() && !memory.hugetlb() ? ofGrowth(memory, call, first) : null;
@@ -38,6 +38,15 @@ public final class Errors {
             case UFFD_REGISTER -> when(call.is(Arg.MODE, "minor") && first.anonymous() && !memory.hugetlb(), "EINVAL");
             default -> null;
         };
+    }
+
+    /** Only in a hole: a refused {@code MAP_FIXED} may have unmapped what was there. */
+    private static boolean tagsDiskFile(Memory memory, Call call) {
+        return call.has(Arg.MTE)
+                && memory.onDisk(Mappings.vma(call))
+                && Mappings.MMAP.limit().test(memory, call)
+                && !call.has(Arg.WIDE)
+                && memory.all(call.range(), vma -> !vma.mapped());
     }
 
     /** mremap(2), without {@code MREMAP_MAYMOVE}. */

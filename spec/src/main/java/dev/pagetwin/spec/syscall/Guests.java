@@ -8,10 +8,21 @@ final class Guests {
     /** {@code ldg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} from it. */
     static final Rule LDG = Reads.LDG.limitedTo(Guests::limit);
 
-    /** A store or {@code stg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} to it. */
+    /** A store or {@code stg} in the guest. */
     static final Rule WRITE = Writes.STORE.limitedTo(Guests::limit);
 
+    /** {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one. */
+    static final Rule POKE = Rule.observing(Rule.ALWAYS, Guests::poke).limitedTo(Guests::limit);
+
     private Guests() {}
+
+    private static Memory poke(Memory memory, Call call, Observation seen) throws Violation {
+        Observation.Fault fault = seen.pages().get(0).fault();
+        if (call.has(Arg.LOG) && fault != Observation.Fault.ERROR) {
+            throw Violation.fault(call, 0, fault, Observation.Fault.ERROR);
+        }
+        return call.has(Arg.LOG) ? memory : WRITE.judge().apply(memory, call, seen);
+    }
 
     /** A guest gets the usual range. KVM refuses a slot on a file that cannot have tags. Older kernels have none in hugetlb pages. */
     private static boolean limit(Memory memory, Call call) {

@@ -54,7 +54,7 @@ final class Mappings {
         return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
     }
 
-    private static Vma vma(Call call) {
+    static Vma vma(Call call) {
         Backing backing = call.is(Arg.MAP, "shared")
                 ? Backing.SHARED
                 : call.is(Arg.MAP, "private") ? Backing.PRIVATE : Backing.ANON;

@@ -50,7 +50,7 @@ final class Reads {
         };
     }
 
-    private static Memory read(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
+    static Memory read(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
         Range at = call.range().page(i);
         Set<Content> possible = memory.contents(at.mm(), at.va());
         Set<Content> matching = possible;

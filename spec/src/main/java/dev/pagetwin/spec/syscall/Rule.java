@@ -75,6 +75,12 @@ record Rule(
         return !call.has(Arg.FAIL_NTH);
     }
 
+    static boolean noShortage(Memory memory, Call call) {
+        return noInjection(memory, call)
+                && !memory.setup().has(Arg.LIMIT)
+                && !memory.setup().has(Arg.IO_ERRORS);
+    }
+
     static boolean notHugetlb(Memory memory, Call call) {
         return !memory.hugetlb();
     }

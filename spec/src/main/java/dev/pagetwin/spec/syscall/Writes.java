@@ -25,7 +25,7 @@ final class Writes {
 
     private Writes() {}
 
-    private static boolean pokeable(Memory memory, Call call) {
+    static boolean pokeable(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || !vma.shared() && !memory.hugetlb());
     }

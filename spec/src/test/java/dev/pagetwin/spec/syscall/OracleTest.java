@@ -54,6 +54,30 @@ class OracleTest {
             guest.store data=7; load | data 7 | data 5 | WRONG_DATA
             guest.store data=7 log=yes | ok | ERROR | WRONG_FAULT
             mprotect prot=ro; guest.stg tag=7 | ERROR | ok | WRONG_FAULT
+            guest.poke tag=7 log=yes | ERROR | ok | WRONG_FAULT
+            guest.poke tag=7 log=yes: ERROR; ldg | tag 3 | tag 7 | WRONG_TAGS
+            ptrace.peek-range | tag 3 | tag 0 | LOST_TAGS
+            stg va=1 tag=3; ptrace.peek-range len=2 | tag 3 | ERROR | WRONG_FAULT
+            mmap; ptrace.peek-range len=2 | ERROR | ok | WRONG_FAULT
+            mprotect va=1 prot=ro; ptrace.poke-range va=1 | ERROR | ok | WRONG_FAULT
+            ptrace.poke-range len=2 granule=1 tag=7; ldg | tag 3 | tag 7 | WRONG_TAGS
+            ptrace.poke-range len=2 granule=1 tag=7; ldg va=1 | tag 7 | tag 4 | WRONG_TAGS
+            mte.state enable=yes checks=both include=2 across=fork | returns 23 | ok | WRONG_RESULT
+            mte.state enable=yes checks=both include=2 across=exec | ok | returns 23 | WRONG_RESULT
+            mte.state tco=yes across=handler show=tco | ok | returns 1 | WRONG_RESULT
+            mte.state tco=yes across=sigreturn show=tco | returns 1 | ok | WRONG_RESULT
+            mte.state show=generated-tags | returns 1 | ok | WRONG_RESULT
+            mte.state include=6 show=generated-tags | returns 6 | returns 7 | WRONG_RESULT
+            mte.state across=exec show=initial-tags | ok | returns 1 | WRONG_RESULT
+            mte.state show=hwcap | returns 1 | ok | WRONG_RESULT
+            mte.access | returns 1 | ok | WRONG_RESULT
+            mte.pointer in=mremap tag=2 | returns 1 | ok | WRONG_RESULT
+            mte.pointer in=mremap-to tag=2 | ok | returns 1 | WRONG_RESULT
+            mte.pointer in=mremap-to | returns 1 | ok | WRONG_RESULT
+            mte.refusal | returns -22 | ok | WRONG_RESULT
+            mte.refusal of=peek-untagged | returns -5, returns -95 | ok | WRONG_RESULT
+            mte.refusal of=peek-hole | returns -5 | returns -95 | WRONG_RESULT
+            mte.refusal of=iovec | returns -14 | returns -5 | WRONG_RESULT
             mprotect va=3 error=ENOMEM | returns -12 | ok | WRONG_RESULT
             mlock va=3 error=ENOMEM | returns -12 | ok | WRONG_RESULT
             mremap to=0 grow=1 error=ENOMEM | returns -12 | ok | WRONG_RESULT
@@ -194,6 +218,11 @@ class OracleTest {
             file=disk; punch; file.read io=dontcache | pages=1; file.read io=dontcache
             file=disk; file.write io=direct | file=disk; file.write io=direct fail-nth=1
             file=disk; file.write race=1; sleep | file=disk; file.write io=direct race=1; sleep
+            file=disk; mmap map=shared mte=yes error=EINVAL | pages=1; mmap map=shared mte=yes error=EINVAL
+            file=disk; mmap map=private mte=yes error=EINVAL | file=disk; mmap; mmap map=private mte=yes error=EINVAL
+            pages=17; ptrace.peek-range len=16 | pages=17; ptrace.peek-range len=17
+            pages=1; mte.access checks=both preferred=sync | pages=1; mte.access checks=both
+            pages=1; mte.state | limit=64; mte.state
             hugetlb=4; direct.write | hugetlb=4; direct.read
             """)
     void theSetupLimitsWhatIsDefined(String defined, String undefined) {

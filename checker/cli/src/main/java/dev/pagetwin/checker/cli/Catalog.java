@@ -10,6 +10,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.kernel.oracle.KernelChecks;
@@ -133,6 +134,31 @@ public record Catalog(List<String> lines, JsonArray json) {
                 .forEach(arg -> parts.add(arg.text() + "=" + values(arg) + ": " + arg.meaning()
                         + (Arg.COMMON.contains(arg) ? " (every call)" : "")));
         return parts;
+    }
+
+    /** What Linux promises about tags, and how far each promise is checked. */
+    public static Catalog promises() {
+        return of(
+                Promise.ALL,
+                Catalog::text,
+                one -> Json.object(
+                        "name",
+                        one.name(),
+                        "sentence",
+                        one.text(),
+                        "rule",
+                        one.rule(),
+                        "bug",
+                        one.bug(),
+                        "unchecked",
+                        one.gap()));
+    }
+
+    private static List<String> text(Promise one) {
+        String check = one.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", one.rule(), one.bug());
+        List<String> parts =
+                List.of(String.format("%-16s %s", one.name(), check), one.text(), "not checked: " + one.gap());
+        return parts.subList(0, one.gap().isEmpty() ? 2 : 3);
     }
 
     public static Catalog kernels(KernelCache cache) {

@@ -28,6 +28,7 @@ import picocli.CommandLine.Parameters;
             "calls       system calls and accesses of programs for real kernels",
             "states      values of start states; with --kernel, how often each arises",
             "invariants  properties checked after or during every step",
+            "promises    of the MTE ABI, each with its rule and its seeded kernel bug",
             "kernels     kernels downloaded by pagetwin setup",
             "builds      kernels built by check --linux, and their workspaces"
         },
@@ -73,11 +74,13 @@ final class ListCommand extends Command {
             case "calls" -> Catalog.calls();
             case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> Catalog.invariants();
+            case "promises" -> Catalog.promises();
             case "kernels" -> Catalog.kernels(cache.cache());
             case "builds" -> Catalog.builds(cache.cache());
             default ->
-                throw new BadInput("list: found '" + list
-                        + "', expected designs, presets, bugs, ops, calls, states, invariants, kernels or builds");
+                throw new BadInput(
+                        "list: found '" + list
+                                + "', expected designs, presets, bugs, ops, calls, states, invariants, promises, kernels or builds");
         };
         if (json) {
             print(catalog.json());

@@ -10,6 +10,7 @@ import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.cex.Minimal;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.text.Wrap;
@@ -267,6 +268,9 @@ class CommandsTest {
         assertThat(list("calls")).hasSize(CallType.values().length);
         assertThat(Ran.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
+        assertThat(list("promises")).hasSize(Promise.ALL.size());
+        assertThat(Ran.of("list", "promises").words())
+                .contains("exec ThreadAbi.STATE abi.exec", "core-files NOT CHECKED");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(Ran.of("list", "invariants").words())

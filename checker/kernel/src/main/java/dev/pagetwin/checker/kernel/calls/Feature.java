@@ -38,6 +38,7 @@ public final class Feature implements Comparable<Feature> {
                     "setup swap=zram-backed; mmap; store data=1; madvise.pageout; zram.writeback",
                     word(Arg.SWAP, "zram-backed")),
             MTE,
+            of("asymmetric tag checks", "mte.access preferred=asymm", word(Arg.PREFERRED, "asymm")),
             MTHP,
             THP,
             of("contpte hugetlb", "setup hugetlb=CONT; mmap", use -> use.order(Arg.HUGETLB) < 0),

@@ -38,6 +38,9 @@ public final class Statistics {
     /** The prefixes of the counters for each {@link MmuRule}, {@link Exemption} and invariant. */
     public static final String MONITOR = "monitor ", EXEMPTION = "exemption ", INVARIANT = "invariant ";
 
+    /** The prefix of the calls that have passed in the programs of each promise of the ABI. */
+    public static final String PROMISE = "promise ";
+
     /** The steps after which the state was read, and those after which the kernel was not at rest. */
     public static final String STATES = "states read", BUSY_STATES = "states not at rest";
 

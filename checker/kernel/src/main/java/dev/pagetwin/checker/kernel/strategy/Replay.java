@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.kernel.strategy;
 
+import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Promise;
+import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.replay.Replayer;
 import dev.pagetwin.checker.kernel.search.Job;
@@ -11,8 +14,10 @@ import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.vm.Code;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -20,13 +25,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays saved counterexamples, each once. */
+/** Replays saved counterexamples, and runs the programs of the ABI's promises, each once. */
 public final class Replay implements Strategy {
-    private static final int FILES_PER_JOB = 6;
+    private static final int FILES_PER_JOB = 6, PROMISES_PER_JOB = 7;
 
     private final List<KernelInput> inputs;
     private final int possible;
     private int sent;
+    private List<Promise> promises = List.of();
+    private int turn;
 
     /** Their order is drawn, since neighbours in a directory are alike. The {@code redundant} ones are left out. */
     public Replay(List<KernelInput> all, Set<String> redundant, Dice dice) {
@@ -35,11 +42,43 @@ public final class Replay implements Strategy {
         this.possible = all.size();
     }
 
+    /** Adds promises, whose jobs take turns with the others. Any code may break one, so none is redundant. */
+    public Replay with(List<Promise> all) {
+        promises = all.stream().filter(one -> !one.programs().isEmpty()).toList();
+        return this;
+    }
+
     @Override
     public @Nullable Job next() {
+        if (!promises.isEmpty() && (turn++ % 2 == 1 || sent == inputs.size())) {
+            List<String> names =
+                    promises.stream().limit(PROMISES_PER_JOB).map(Promise::name).toList();
+            promises = promises.subList(names.size(), promises.size());
+            return new Promises(names);
+        }
         List<KernelInput> some = inputs.subList(sent, Math.min(inputs.size(), sent + FILES_PER_JOB));
         sent += some.size();
         return some.isEmpty() ? null : new Batch(List.copyOf(some));
+    }
+
+    record Promises(List<String> names) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Promise.ALL.stream()
+                    .filter(promise -> names.contains(promise.name()))
+                    .forEach(promise -> promise.programs().forEach(program -> run(worker, promise, program)));
+        }
+
+        private static void run(Worker worker, Promise promise, Program written) {
+            Capabilities kernel = worker.kernels().features();
+            Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
+            if (kernel.lacks(program) == null && !worker.requested()) {
+                Outcome outcome = worker.tested().runner().run(program);
+                worker.result().branches().addAll(outcome.trace().branches());
+                worker.report(List.of(), outcome, null);
+                worker.count(Statistics.PROMISE + promise.name(), outcome.judged());
+            }
+        }
     }
 
     record Batch(List<KernelInput> inputs) implements Job {
@@ -78,6 +117,8 @@ public final class Replay implements Strategy {
                 "counterexamples with no path of their own through the changed functions",
                 (long) possible - inputs.size(),
                 "counterexamples for which the budget did not suffice",
-                (long) inputs.size() - sent));
+                (long) inputs.size() - sent,
+                "promises of the ABI for which the budget did not suffice",
+                (long) promises.size()));
     }
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Memory;
 import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.ThreadAbi;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -233,6 +234,7 @@ public final class Protocol {
                         "PROCESSES = " + Memory.PROCESSES,
                         "GRANULES = " + Content.GRANULES,
                         "TAGS = " + Content.TAGS,
+                        "MEMORY_TAG = " + ThreadAbi.MEMORY_TAG,
                         "TORN = " + Content.TORN,
                         "COPIED = " + Content.COPIED,
                         "NOISE = " + Content.NOISE,
@@ -243,6 +245,7 @@ public final class Protocol {
                                         .count())));
         text.append(enumeration("CALL_", Stream.of(CallType.values()).map(Enum::name)));
         text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values()).map(Enum::name)));
+        text.append(enumeration("EFFECT_", Stream.of(ThreadAbi.Effect.values()).map(Enum::name)));
         text.append(enumeration("REQUEST_", Stream.of(Request.values()).map(Enum::name)));
         text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values()).map(Enum::name)));
         text.append(enumeration("MESSAGE_", Stream.of(Message.values()).map(Enum::name)));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.vm.SnapshotTest;
@@ -193,6 +194,15 @@ class CallEffectsTest {
                         .containsExactly(false, true);
             }
         }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("versions")
+    void keepsThePromisesOfTheAbi(String version) {
+        Promise.ALL.stream()
+                .flatMap(promise -> promise.programs().stream())
+                .filter(program -> features(version).lacks(program) == null)
+                .forEach(program -> pass(version, program));
     }
 
     private static Program swappedOut(String version, String state) {

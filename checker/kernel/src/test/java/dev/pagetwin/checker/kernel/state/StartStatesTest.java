@@ -4,6 +4,7 @@ import static dev.pagetwin.checker.kernel.search.FakeSearch.FEATURES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.PromiseTest;
 import dev.pagetwin.checker.kernel.observe.PageState;
 import dev.pagetwin.checker.kernel.state.Dimension.Value;
 import dev.pagetwin.spec.syscall.Arg;
@@ -128,6 +129,7 @@ public class StartStatesTest {
                 .isEmpty();
         assertThat(CallType.values())
                 .filteredOn(type -> moves.stream().noneMatch(move -> move.type() == type))
+                .filteredOn(type -> !PromiseTest.ONLY_IN_PROMISES.contains(type))
                 .isSubsetOf(CallType.SETUP, CallType.MUNMAP_ALL, CallType.OBSERVE);
     }
 

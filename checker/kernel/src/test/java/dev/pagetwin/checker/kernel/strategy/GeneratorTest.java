@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.calls.CallRow;
 import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.PromiseTest;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.state.StartStates;
@@ -49,6 +50,7 @@ class GeneratorTest {
     @Test
     void everyTypeOfCallThatIsNotRareIsReached() {
         Set<CallType> missing = EnumSet.complementOf(EnumSet.of(CallType.SETUP, CallType.SLEEP, CallType.OBSERVE));
+        missing.removeAll(PromiseTest.ONLY_IN_PROMISES);
         missing.removeIf(type -> CallTable.row(type).has(CallRow.Flag.RARE));
         programs(KERNEL, 2, 5000)
                 .takeWhile(program -> !missing.isEmpty())

@@ -2,9 +2,12 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.compare.Change;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
+import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.search.FakeSearch;
+import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
 import dev.pagetwin.checker.kernel.search.Transition;
@@ -20,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -172,8 +176,28 @@ class StrategiesTest {
         List<KernelInput> inputs = Stream.of("one", "two", "three")
                 .map(name -> FakeSearch.input(name, "setup; mmap; read"))
                 .toList();
-        assertThat(new Replay(inputs, Set.of("two"), new Dice(1)).leftOut().values())
-                .containsExactly(2L, 1L);
+        assertThat(new Replay(inputs, Set.of("two"), new Dice(1))
+                        .with(Promise.ALL.subList(0, 3))
+                        .leftOut()
+                        .values())
+                .containsExactly(2L, 1L, 3L);
+    }
+
+    private static FakeSearch promises(String kernel) {
+        Replay replay = new Replay(List.of(), Set.of(), new Dice(1)).with(Promise.ALL);
+        return search(kernel).run(Budget.UNLIMITED, Map.of(Strategy.Name.REPLAY, replay));
+    }
+
+    @Test
+    void replayRunsAndCountsEachPromise() {
+        Statistics counts = promises("").corpus.total().statistics();
+        assertThat(Promise.ALL)
+                .allSatisfy(promise -> assertThat(counts.get(Statistics.PROMISE + promise.name()))
+                        .isEqualTo(promise.programs().stream()
+                                .mapToLong(one -> one.calls().size())
+                                .sum()));
+        assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())
+                .isEqualTo("WARNING in made_up");
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.campaign.Campaign;
 import dev.pagetwin.checker.kernel.campaign.Journal;
 import dev.pagetwin.checker.kernel.campaign.Store;
@@ -137,9 +138,12 @@ final class KernelSearch {
                 BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms),
                 Name.REPLAY,
                 new Replay(
-                        inputs,
-                        index == null || !chosen.contains(Name.BREADTH_FIRST) ? Set.of() : index.redundant(changed),
-                        dice.split()),
+                                inputs,
+                                index == null || !chosen.contains(Name.BREADTH_FIRST)
+                                        ? Set.of()
+                                        : index.redundant(changed),
+                                dice.split())
+                        .with(Promise.ALL),
                 Name.FAULT_INJECTION,
                 new FaultInjection(corpus, seeds, dice.split()),
                 Name.RACES,

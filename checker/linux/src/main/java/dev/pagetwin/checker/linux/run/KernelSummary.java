@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.oracle.PageTables;
 import dev.pagetwin.checker.kernel.oracle.StateChecks;
 import dev.pagetwin.checker.kernel.replay.Replayer;
@@ -85,6 +86,7 @@ final class KernelSummary {
      */
     KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeMonitors();
+        describePromises();
         if (unreplayed > 0) {
             line(Topic.SKIPPED, Phrases.count(unreplayed, "counterexample") + " that this kernel cannot replay");
         }
@@ -111,6 +113,15 @@ final class KernelSummary {
                 ? searched.extent()
                 : Phrases.count(all.size() - skipped, "counterexample")
                         + (skipped == 0 ? "" : "; " + skipped + " skipped");
+    }
+
+    private void describePromises() {
+        Map<String, Long> calls = searches.group(Statistics.PROMISE);
+        for (Promise promise : calls.isEmpty() ? List.<Promise>of() : Promise.ALL) {
+            long count = calls.getOrDefault(promise.name(), 0L);
+            String passed = promise.programs().isEmpty() ? "not checked" : Phrases.count(count, "call") + " passed";
+            detail(Topic.PROMISES, promise.name() + ": " + passed);
+        }
     }
 
     private void describeMonitors() {

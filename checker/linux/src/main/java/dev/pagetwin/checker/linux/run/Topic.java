@@ -38,6 +38,7 @@ enum Topic {
     MONITORS,
     EXEMPTED,
     STATES,
+    PROMISES,
     REPLAYED,
     /** It has no label and is not wrapped, since its texts have paths. */
     FILE;

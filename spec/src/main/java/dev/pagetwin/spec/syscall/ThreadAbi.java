@@ -1,0 +1,147 @@
+package dev.pagetwin.spec.syscall;
+
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What {@code memory-tagging-extension.rst} and {@code tagged-address-abi.rst} promise a thread.
+ *
+ * <p>Each call runs in a new thread with a page of its own. That takes the call's settings, goes through the event {@link
+ * Arg#ACROSS}, observes one thing and ends. So a result depends on the arguments alone, and {@link Memory} has no thread
+ * state.
+ */
+public final class ThreadAbi {
+    /** The allocation tag of the granule that {@code mte.access} uses. */
+    public static final int MEMORY_TAG = 1;
+
+    private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3;
+
+    /** The tracer reads the register set before any event. Only a new program is sure to have its initial mappings. */
+    static final Rule STATE = returning(ThreadAbi::state)
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"));
+
+    /** The user may have set any preferred mode. */
+    static final Rule ACCESS = judging(ThreadAbi::judgeAccess)
+            .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED));
+
+    /** Returns 1 if the system call has acted on the address. The arguments that could make an alias take no tag. */
+    static final Rule POINTER = returning(call -> switch (call.word(Arg.IN)) {
+        case "brk", "mmap", "mremap-to", "uffd-range", "uffd-dst" -> call.has(Arg.TAG) ? 0 : 1;
+        default -> 1;
+    });
+
+    static final Rule REFUSAL = judging(ThreadAbi::judgeRefusal);
+
+    /** What an access leads to. The result of {@code mte.access} has one bit for each. */
+    public enum Effect {
+        ACCESS,
+        SEGV_MTESERR,
+        SEGV_MTEAERR,
+        OTHER_SIGSEGV,
+        /** {@code si_addr} is the untagged address. With none of these three it is wrong. */
+        SI_ADDR,
+        TAGGED_SI_ADDR,
+        NULL_SI_ADDR,
+        EFAULT,
+        DEATH
+    }
+
+    private ThreadAbi() {}
+
+    /** The settings after the event. All other events keep them. */
+    private static Call settings(Call call) {
+        return switch (call.word(Arg.ACROSS)) {
+            case "exec" -> Call.of(call.type());
+            case "handler" -> call.with(Arg.TCO, false);
+            default -> call;
+        };
+    }
+
+    private static long state(Call call) {
+        Call now = settings(call);
+        return switch (call.word(Arg.SHOW)) {
+            case "control", "regset" ->
+                now.get(Arg.ENABLE)
+                        | now.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
+                        | now.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT;
+            case "tco" -> now.get(Arg.TCO);
+            // An empty mask gives tag 0.
+            case "generated-tags" -> Math.max(now.get(Arg.INCLUDE), 1);
+            case "initial-tags" -> 0;
+            case "hwcap" -> 1;
+            default -> throw new IllegalArgumentException(call.toString());
+        };
+    }
+
+    /** How an access is checked: none, sync or async ({@code mte_update_sctlr_user}). */
+    private static String mode(Call now, boolean writes) {
+        String mode = now.word(now.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
+        return !mode.equals("asymm") ? mode : writes ? "async" : "sync";
+    }
+
+    /** The document asks the kernel for its best effort. Here that means the plain copies of read() and write(). */
+    private static long access(Call call) {
+        Call now = settings(call);
+        String by = call.word(Arg.BY);
+        String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : mode(now, by.endsWith("store"));
+        if (by.startsWith("kernel")) {
+            boolean refused = mode.equals("sync") || call.has(Arg.TAG) && !now.has(Arg.ENABLE);
+            return bits(refused ? Effect.EFAULT : Effect.ACCESS);
+        }
+        boolean handled = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
+        Effect address = call.is(Arg.SIGSEGV, "tag-bits") && call.has(Arg.TAG) ? Effect.TAGGED_SI_ADDR : Effect.SI_ADDR;
+        return switch (now.has(Arg.TCO) ? "none" : mode) {
+            case "sync" -> handled ? bits(Effect.SEGV_MTESERR, address) : bits(Effect.DEATH);
+            case "async" -> bits(Effect.ACCESS) | (handled ? bits(Effect.SEGV_MTEAERR, Effect.NULL_SI_ADDR) : 0);
+            default -> bits(Effect.ACCESS);
+        };
+    }
+
+    private static Memory judgeAccess(Memory memory, Call call, Observation seen) throws Violation {
+        long expected = access(call);
+        if (seen.result() != expected) {
+            throw new Violation(
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
+                    "got " + text(seen.result()) + ", expected " + text(expected));
+        }
+        return memory;
+    }
+
+    /** Without {@code PROT_MTE} Linux returns EIO, while the document of 6.12 says EOPNOTSUPP. */
+    private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
+        String of = call.word(Arg.OF);
+        if (of.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+            return memory;
+        }
+        String error = switch (of) {
+            case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> "EIO";
+            case "peek-buffer", "poke-buffer", "iovec" -> "EFAULT";
+            default -> "EINVAL";
+        };
+        return Rule.returns(Errno.result(error), memory, seen);
+    }
+
+    static long bits(Effect... effects) {
+        return Stream.of(effects).mapToLong(effect -> 1L << effect.ordinal()).sum();
+    }
+
+    private static String text(long result) {
+        return result <= 0
+                ? "result " + Errno.text(result)
+                : Stream.of(Effect.values())
+                        .filter(effect -> (result & bits(effect)) != 0)
+                        .map(Effect::name)
+                        .collect(Collectors.joining(" + "));
+    }
+
+    private static Rule returning(ToLongFunction<Call> result) {
+        return judging((memory, call, seen) -> Rule.returns(result.applyAsLong(call), memory, seen));
+    }
+
+    private static Rule judging(Rule.Judge judge) {
+        return Rule.observing(Rule.ALWAYS, judge).limitedTo(Rule::noShortage);
+    }
+}
