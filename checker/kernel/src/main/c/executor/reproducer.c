@@ -106,16 +106,13 @@ static void judge_access(int index, const struct access *seen)
 static void judge_result(int index, struct result result)
 {
 	char error[TEXT_SIZE];
-	int expected = 0;
 
 	run->results[index] = result;
 	for (const struct check *check = checks; check->call; check++) {
-		if (check->call == index && check->field == SEEN_RESULT) {
+		if (check->call == index && check->field == SEEN_RESULT)
 			apply(check, 0, 0, result.value);
-			expected |= check->rule == ONE_OF && check->values[0] == result.value;
-		}
 	}
-	if (must_succeed[program[index].type] && result.value < 0 && !expected && !*run->abandoned)
+	if (must_succeed[program[index].type] && result.value < 0 && !*run->abandoned)
 		format(run->abandoned, index ? "%s from call %d" : "%s from the setup",
 		       value_text(error, result.value), index);
 }

@@ -19,6 +19,7 @@ import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.spec.op.Ptrace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
@@ -281,6 +282,7 @@ public final class CReproducer {
                                 .collect(Collectors.joining()),
                         rows(test.program()),
                         test.program().calls().stream()
+                                .filter(call -> !call.has(Arg.ERROR) && call.type() != CallType.MTE_REFUSAL)
                                 .map(Call::type)
                                 .filter(type -> !type.mayReturnError()
                                         && !test.program().uses(Arg.UNCHECKED))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.File;
@@ -46,6 +47,14 @@ class CReproducerTest {
         assertThat(CReproducer.of(KernelCexTest.CEX))
                 .contains("console=ttyAMA0")
                 .doesNotContain("keep_bootcon");
+    }
+
+    @Test
+    void aCallThatMustFailDoesNotAbandonTheRun() {
+        Program program = Program.parse("setup; mprotect error=ENOMEM; mte.refusal; mmap");
+        Finding finding = new Finding(program, Failure.titled(Failure.Source.CRASH, "WARNING in f"));
+        assertThat(CReproducer.of(new KernelCex("6.12", 4096, "pagetwin replay a.cex", finding)))
+                .contains("[CALL_SETUP] = 1,\n\t[CALL_MMAP] = 1,\n}");
     }
 
     @Test
