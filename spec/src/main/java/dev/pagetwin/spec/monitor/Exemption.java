@@ -10,6 +10,11 @@ public enum Exemption {
      */
     DEFERRED_FLUSH,
     /**
+     * A contiguous block may get other permissions first, if the same call flushes it afterwards. Source: {@code
+     * modify_prot_commit_ptes} and {@code huge_ptep_modify_prot_commit} in Linux 7.
+     */
+    LATE_BLOCK_FLUSH,
+    /**
      * {@code MADV_FREE} makes a PTE old and clean with a plain store, since a write that races with it may be lost
      * anyway. Source: {@code __clear_young_dirty_ptes}.
      */

@@ -4,6 +4,10 @@ package dev.pagetwin.spec.monitor;
 public enum MmuRule {
     /** Otherwise a TLB holds two translations of one address, and may use either or raise a conflict abort. */
     BREAK_BEFORE_MAKE("BreakBeforeMake", "A PTE is cleared and flushed before its page or mapping size changes."),
+    /** Otherwise a TLB holds entries of one block that disagree (Arm ARM, "Misprogramming of the Contiguous bit"). */
+    BLOCK_FLUSHED_BEFORE_SET(
+            "BlockFlushedBeforeSet",
+            "A contiguous block that was cleared is flushed before it is set with other permissions."),
     /**
      * On a kernel a step ends when the thread that changed the PTE returns to user space, or, if it
      * is a kernel thread, sleeps. Walk caches count too.

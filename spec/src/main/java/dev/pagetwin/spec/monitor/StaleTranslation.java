@@ -18,6 +18,10 @@ final class StaleTranslation {
     /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
     boolean restored;
 
+    /** The store that has set its contiguous block again, or null. From then on only a flush ends it. */
+    @Nullable
+    Stored setAgain;
+
     /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
     private int orderedOn;
 
@@ -90,6 +94,15 @@ final class StaleTranslation {
         return old != now && (own.page() ^ entry.page()) < Math.max(old, now) && !(old > now ? held : made).table();
     }
 
+    /** Whether its thread has cleared a contiguous block, and now gives the same frames other permissions. */
+    boolean isSetAgainBy(long thread, Descriptor made) {
+        return held.contiguous()
+                && store.now() == null
+                && store.thread() == thread
+                && held.mapsLike(made)
+                && !held.permitsLike(made);
+    }
+
     /** Whether both map the same memory, in pieces of another size. */
     boolean differsOnlyInSize(Entry entry, Descriptor made) {
         return held.table() != made.table()
@@ -101,6 +114,12 @@ final class StaleTranslation {
         Descriptor now = store.now();
         long frames = held.table() ? 1 : store.entry().pages();
         return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
+    }
+
+    Breach overdue(MmuEvent due) {
+        return setAgain == null
+                ? breach(MmuRule.NO_STALE_TRANSLATION, due)
+                : breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, setAgain);
     }
 
     Breach breach(MmuRule rule, MmuEvent tooEarly) {

@@ -84,10 +84,24 @@ final class Tlb {
             StaleTranslations space = stale.get(store.entry().asid());
             List<StaleTranslation> near = space == null ? List.of() : space.near(store.entry());
             for (StaleTranslation one : near) {
-                one.restored = one.restored
-                        || one.store != store && one.store.entry().equals(store.entry()) && standsFor(one.held, now);
+                if (!one.restored && one.store != store && one.store.entry().equals(store.entry())) {
+                    refill(one, store, now);
+                }
+            }
+            if (was == null && now.contiguous()) {
+                checks.expect(MmuRule.BLOCK_FLUSHED_BEFORE_SET, null);
             }
             checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(near, store, now));
+        }
+    }
+
+    private void refill(StaleTranslation one, Stored store, Descriptor now) {
+        if (!one.isSetAgainBy(store.thread(), now)) {
+            one.restored = one.setAgain == null && standsFor(one.held, now);
+        } else if (checks.exempts(Exemption.LATE_BLOCK_FLUSH)) {
+            one.setAgain = store;
+        } else {
+            checks.add(one.breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, store));
         }
     }
 
@@ -137,7 +151,7 @@ final class Tlb {
                     : one.store.entry().asid() == back.asid() && !userThreads.contains(one.store.thread())
                             ? one.idle
                             : null;
-            return due != null && checks.add(one.breach(MmuRule.NO_STALE_TRANSLATION, due));
+            return due != null && checks.add(one.overdue(due));
         });
     }
 

@@ -303,4 +303,17 @@ class MmuChecksTest {
                 .isEmpty();
         assertThat(broken(map, store(PTE, page(1024, "tagged"), null), tags)).isEmpty();
     }
+
+    @Test
+    void aClearedBlockNeedsAFlushEvenForMoreAccess() {
+        Stored clear = store(PTE, page(1024, "cont"), null);
+        Stored set = store(PTE, null, page(1024, "cont dirty"));
+        assertThat(broken(clear, set, BACK)).containsExactly(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
+        needs(Exemption.LATE_BLOCK_FLUSH, MmuRule.BLOCK_FLUSHED_BEFORE_SET, clear, set, STORES, FLUSH, FULL, BACK);
+        assertThat(broken(clear, STORES, FLUSH, FULL, set, BACK)).isEmpty();
+        assertThat(broken(clear, store(PTE, null, page(1024, "cont old")), BACK))
+                .isEmpty();
+        assertThat(broken(store(PTE, page(1024, ""), null), store(PTE, null, DIRTY), BACK))
+                .isEmpty();
+    }
 }

@@ -26,6 +26,7 @@ import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HugetlbRule;
 import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
@@ -93,6 +94,7 @@ public record Catalog(List<String> lines, JsonArray json) {
         Map<String, Property> all = new LinkedHashMap<>();
         Invariants.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "invariant", one.sentence(), true)));
         Monitors.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "monitor", one.sentence(), true)));
+        all.put(HugetlbRule.TITLE, new Property(HugetlbRule.TITLE, "monitor", HugetlbRule.SENTENCE, false));
         for (MmuRule rule : MmuRule.values()) {
             all.putIfAbsent(rule.title(), new Property(rule.title(), "monitor", rule.sentence(), false));
         }

@@ -72,6 +72,7 @@ public final class BreachReport {
                 : "a TLB may hold the old translation";
         return switch (breach.rule()) {
             case BREAK_BEFORE_MAKE -> "a new translation is made while " + old;
+            case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + old;
             case NO_STALE_TRANSLATION ->
                 (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + old;
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;

@@ -146,6 +146,7 @@ public record Outcome(
             if (failure != null) {
                 return of(program, trace, judged, failure, null);
             }
+            tables = program.setup().has(Arg.UNCHECKED) ? null : tables;
             judged += seen.size();
         }
         if (trace.end() == Trace.End.PAUSED) {
@@ -166,7 +167,7 @@ public record Outcome(
 
     /** Another CPU could be in the middle of changing them. */
     public static boolean checksPageTables(Program program) {
-        return !program.setup().has(Arg.CPUS) && !program.setup().has(Arg.UNCHECKED);
+        return !program.setup().has(Arg.CPUS);
     }
 
     /** Why a call was entitled to fail, or null. */

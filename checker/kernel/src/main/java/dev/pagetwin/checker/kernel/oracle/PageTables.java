@@ -6,6 +6,7 @@ import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.vm.MmuTrace;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.monitor.HugetlbRule;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Memory;
@@ -24,7 +25,8 @@ public final class PageTables {
 
     /** The names of the invariants and monitors that are checked with these tables. */
     public static final List<String> CHECKED = Stream.concat(
-                    Stream.of(ContpteRule.values()).map(ContpteRule::title),
+                    Stream.concat(
+                            Stream.of(ContpteRule.values()).map(ContpteRule::title), Stream.of(HugetlbRule.TITLE)),
                     Stream.of(Source.values()).flatMap(source -> Stream.of(source.ofData, source.ofTags)))
             .distinct()
             .toList();
@@ -77,7 +79,8 @@ public final class PageTables {
         int below = memory.setup().get(Arg.BELOW) << order;
         int end = Math.min(descriptors.length, memory.pages() << order);
         int unchecked = 0;
-        for (int i = 0; i < end; i++) {
+        // Only the rule for hugetlb applies to a program whose VMAs are not known.
+        for (int i = 0; i < end && !memory.unchecked(); i++) {
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
             String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, i >> order));
             if (wrong != null) {
@@ -91,6 +94,19 @@ public final class PageTables {
                 if (broken != null) {
                     String message = "page " + (i >> order) + " has PTE_CONT. " + broken.sentence();
                     return new Failure(Failure.Kind.INVARIANT, broken.title(), call, message, "", null, 0);
+                }
+            }
+        }
+        return order == 0 ? null : checkHugetlb(end >> order, call, reached);
+    }
+
+    private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
+        for (int page = 0; page < pages; page++) {
+            if (HugetlbRule.applies(descriptors[page << order])) {
+                reached.accept(HugetlbRule.TITLE);
+                if (!HugetlbRule.holds(descriptors, page << order, 1 << order)) {
+                    String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
+                    return new Failure(Failure.Kind.INVARIANT, HugetlbRule.TITLE, call, message, "", null, 0);
                 }
             }
         }

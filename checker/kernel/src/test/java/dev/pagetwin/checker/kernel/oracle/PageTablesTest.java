@@ -155,4 +155,16 @@ class PageTablesTest {
         assertThat(tables.explain(read, new Violation.Mismatch(Violation.Kind.LOST_DATA, 0, 0, 0, List.of())))
                 .contains(invariants.split(" ")[0]);
     }
+
+    @Test
+    void theEntriesOfAHugetlbPageAgreeWhenTheyAreNotValid() {
+        String huge = "setup pages=2 hugetlb=4; mmap len=2";
+        long[] entries = LongStream.of(block(32, 4096)).map(bits -> bits & ~1).toArray();
+        assertThat(check(huge, 4096, entries)).isEqualTo("passes");
+        assertThat(check(huge, 4096, Arrays.copyOf(entries, 31))).contains("HugetlbEntriesAgree", "page 1");
+        entries[0] = 0;
+        assertThat(check(huge, 4096, entries)).contains("HugetlbEntriesAgree", "page 0");
+        assertThat(check("setup hugetlb=4 unchecked=yes", 4096, entries)).contains("HugetlbEntriesAgree");
+        assertThat(check(MAPPED, 4096, entries)).isEqualTo("passes");
+    }
 }
