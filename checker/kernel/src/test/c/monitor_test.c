@@ -47,6 +47,10 @@ int state_follows_threads(void)
 	return 0;
 }
 
+void state_entered(u64 thread)
+{
+}
+
 void state_stored(u64 va, u64 old_pte)
 {
 }
@@ -132,6 +136,37 @@ static void an_address_space_ends_with_its_last_entry(void)
 	EXPECT(has_every_root(roots, 1));
 }
 
+/* Returns the number of events, once another thread has entered the kernel too. */
+static u64 system_call(u64 number, u64 third)
+{
+	event_count = 0;
+	registers[X0] = 5UL << 56 | PAGE;
+	registers[X0 + 2] = third;
+	registers[X0 + 8] = number;
+	on_svc(0, NULL);
+	on_syndrome(0, NULL);
+	registers[SP] -= 1 << STACK_BITS;
+	on_syndrome(0, NULL);
+	return event_count;
+}
+
+static void only_calls_that_revoke_access_are_reported(void)
+{
+	enum {
+		MUNMAP = 215,
+		MPROTECT = 226,
+		MADVISE = 233
+	};
+
+	EXPECT(system_call(MUNMAP, 3) == 1 && events[0].atomic && events[0].address == PAGE);
+	EXPECT(system_call(MPROTECT, 0) == 1 && events[0].atomic);
+	EXPECT(system_call(MPROTECT, 1 /* read */) == 1 && !events[0].atomic);
+	EXPECT(system_call(MPROTECT, 3 /* and write */) == 0);
+	EXPECT(system_call(MADVISE, 4 /* DONTNEED */) == 1 && events[0].atomic);
+	EXPECT(system_call(MADVISE, 8 /* FREE */) == 1 && !events[0].atomic);
+	EXPECT(system_call(MADVISE, 20 /* COLD */) == 0);
+}
+
 int main(void)
 {
 	monitor_prepare(RAM_SIZE, 2);
@@ -141,5 +176,6 @@ int main(void)
 	a_table_that_moves_takes_its_entries_from_the_old_place();
 	cpus_are_told_apart_by_their_own_data();
 	an_address_space_ends_with_its_last_entry();
+	only_calls_that_revoke_access_are_reported();
 	return failures;
 }

@@ -30,6 +30,7 @@ enum {
 	ZVA_SIZE = 64,
 	/* Kernel stacks are at least this large and aligned, and no more of one is used. */
 	STACK_BITS = 14,
+	TAG_BITS = 8,
 	TCR_ASID_IN_TTBR1 = 1 << 22
 };
 /* In the lowest bit of the address of a store instruction. */
@@ -61,6 +62,8 @@ static struct state {
 	u64 clearing;
 	u16 asids[MAX_CPUS];
 	u8 switched[MAX_CPUS];
+	/* From its SVC until the kernel stack tells its thread. */
+	struct event revoking[MAX_CPUS];
 	struct table tables[MAX_TABLES];
 } *state;
 static u8 *copies;
@@ -597,9 +600,49 @@ static int is_from_user_mode(void)
 	return !(read_register(SPSR) & MODE);
 }
 
+/* Notes the system calls that take access away from a range. The numbers are Linux's. */
+static void on_svc(unsigned int cpu, void *unused)
+{
+	enum {
+		MUNMAP = 215,
+		MPROTECT = 226,
+		MADVISE = 233
+	};
+	enum {
+		WRITE = 2,
+		ANY_ACCESS = 7
+	};
+	enum {
+		DONTNEED = 4,
+		FREE = 8,
+		DONTNEED_LOCKED = 24
+	};
+	u32 number = read_register(X0 + 8), how = read_register(X0 + 2);
+	int reads = number == MUNMAP || (number == MPROTECT && !(how & ANY_ACCESS)) ||
+	            (number == MADVISE && (how == DONTNEED || how == DONTNEED_LOCKED));
+	int writes = (number == MPROTECT && !(how & WRITE)) || (number == MADVISE && how == FREE);
+
+	if (!page_bits || !(reads || writes))
+		return;
+	begin(0);
+	origin.type = EVENT_REVOKE;
+	origin.asid = state->asids[origin.cpu];
+	origin.address = read_register(X0) << TAG_BITS >> TAG_BITS;
+	origin.now = read_register(X0 + 1);
+	origin.atomic = reads;
+	state->revoking[origin.cpu] = origin;
+}
+
 /* The handler of a system call or a fault first reads ESR_EL1. */
 static void on_syndrome(unsigned int cpu, void *unused)
 {
+	struct event *call = &state->revoking[page_bits ? current_cpu() : 0];
+
+	if (call->type == EVENT_REVOKE) {
+		call->thread = current_thread();
+		record(call);
+		*call = (struct event){};
+	}
 	if (state_follows_threads() && is_from_user_mode())
 		state_entered(current_thread());
 }
@@ -612,6 +655,7 @@ static void on_eret(unsigned int cpu, void *unused)
 		enter_address_space(current_cpu());
 	begin(0);
 	origin.type = EVENT_RETURN;
+	origin.now = read_register(X0) != 0;
 	origin.asid = state->asids[origin.cpu];
 	origin.thread = current_thread();
 	record(&origin);
@@ -649,6 +693,12 @@ static int is_plain_store(u32 word)
 {
 	return (word & 0xfec00000) == 0xf8000000 || (word & 0xfe400000) == 0xa8000000 ||
 	       (word & 0xffe00000) == 0xc8800000;
+}
+
+void monitor_instrument_user(void *instruction, u32 word)
+{
+	if (word == 0xd4000001 /* SVC #0 */)
+		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_svc, READS_REGISTERS, NULL);
 }
 
 void monitor_instrument(void *instruction, u64 pc, u32 word)

@@ -595,6 +595,8 @@ static void on_translate(void *block, void *unused)
 			                     count - i);
 		if (record && monitoring)
 			monitor_instrument(instruction, address + i * sizeof(word), word);
+		else if (monitoring)
+			monitor_instrument_user(instruction, word);
 		if (word == (record ? SMC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,

@@ -63,8 +63,20 @@ public sealed interface MmuEvent {
      */
     record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
 
-    /** A thread returned to user space. */
-    record Returned(int asid, long thread) implements MmuEvent {}
+    /**
+     * A thread began a system call. If that succeeds, no write may go through the old translations of some pages.
+     *
+     * @param end exclusive
+     * @param reads whether no read may either
+     */
+    record Revoking(int asid, long first, long end, boolean reads, long thread) implements MmuEvent {}
+
+    /** A thread returned to user space. {@code succeeded} has a meaning only after {@link Revoking}. */
+    record Returned(int asid, long thread, boolean succeeded) implements MmuEvent {
+        public Returned(int asid, long thread) {
+            this(asid, thread, true);
+        }
+    }
 
     /** An address space has lost its last page table, and never runs again. */
     record Ended(int asid) implements MmuEvent {}

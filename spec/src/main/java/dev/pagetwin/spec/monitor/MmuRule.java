@@ -13,6 +13,10 @@ public enum MmuRule {
      * is a kernel thread, sleeps. Walk caches count too.
      */
     NO_STALE_TRANSLATION("NoStaleTranslation", "After a step, every translation that a TLB may hold matches the PTE."),
+    /** Such a call finds the PTE cleared, and has nothing of its own to flush. Source: {@code flush_tlb_batched_pending}. */
+    OWED_FLUSH_IS_AWAITED(
+            "OwedFlushIsAwaited",
+            "A call that revokes access completes the flushes that other threads owe for its range."),
     /** Otherwise a process reaches the frame's next owner, or a walker reads data as descriptors. */
     NO_REUSE_BEFORE_FLUSH(
             "NoReuseBeforeFlush", "A frame or page table is freed or reused only when no TLB can reach it."),

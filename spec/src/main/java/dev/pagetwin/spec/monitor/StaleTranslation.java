@@ -103,6 +103,17 @@ final class StaleTranslation {
                 && !held.permitsLike(made);
     }
 
+    /** Only for a cleared PTE: a walk skips an empty upper entry without its lock. */
+    boolean isRevokedBy(MmuEvent.Revoking call) {
+        Entry entry = store.entry();
+        return store.now() == null
+                && entry.pages() == 1
+                && call.first() <= entry.page()
+                && entry.page() < call.end()
+                && held.user()
+                && (call.reads() || held.dirty());
+    }
+
     /** Whether both map the same memory, in pieces of another size. */
     boolean differsOnlyInSize(Entry entry, Descriptor made) {
         return held.table() != made.table()

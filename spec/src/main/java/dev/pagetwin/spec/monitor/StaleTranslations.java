@@ -56,6 +56,10 @@ final class StaleTranslations {
         return all.isEmpty();
     }
 
+    List<StaleTranslation> matching(Predicate<StaleTranslation> wanted) {
+        return all.stream().filter(one -> !one.restored && wanted.test(one)).toList();
+    }
+
     /** At least those that may share a TLB entry with this place. */
     List<StaleTranslation> near(Entry entry) {
         return all.size() <= FEW || entry.pages() > 1 ? all : byBlock.find(all, block(entry), block(entry));

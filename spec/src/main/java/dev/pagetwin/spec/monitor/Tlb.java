@@ -6,6 +6,7 @@ import dev.pagetwin.spec.monitor.MmuEvent.Invalidated;
 import dev.pagetwin.spec.monitor.MmuEvent.Returned;
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,9 @@ final class Tlb {
 
     private final Set<Long> userThreads = new HashSet<>();
 
+    /** By thread: what other threads had yet to flush when its call began, and that call revokes. */
+    private final Map<Long, Set<StaleTranslation>> awaited = new HashMap<>();
+
     /** By ASID. These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
     private final Map<Integer, List<Breach>> ifAlive = new LinkedHashMap<>();
 
@@ -53,7 +57,10 @@ final class Tlb {
             reuse(fill, fill.frame(), 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
             reuse(pages, pages.frame(), pages.frames());
+        } else if (event instanceof MmuEvent.Revoking call) {
+            awaited.put(call.thread(), Set.copyOf(staleIn(call.asid(), one -> one.isRevokedBy(call))));
         } else if (event instanceof Returned back) {
+            endCall(back);
             leaveKernel(back);
         } else if (event instanceof MmuEvent.Idle idle) {
             stale.values().forEach(space -> space.idle(idle));
@@ -135,6 +142,20 @@ final class Tlb {
                     suspect(one.breach(MmuRule.NO_REUSE_BEFORE_FLUSH, event));
                 }
             }
+        }
+    }
+
+    private List<StaleTranslation> staleIn(int asid, Predicate<StaleTranslation> wanted) {
+        StaleTranslations space = stale.get(asid);
+        return space == null ? List.of() : space.matching(wanted);
+    }
+
+    private void endCall(Returned back) {
+        Set<StaleTranslation> owed = awaited.remove(back.thread());
+        if (owed != null && !owed.isEmpty() && back.succeeded()) {
+            List<StaleTranslation> left = staleIn(back.asid(), owed::contains);
+            MmuRule rule = MmuRule.OWED_FLUSH_IS_AWAITED;
+            checks.expect(rule, left.isEmpty() ? null : left.get(0).breach(rule, back));
         }
     }
 

@@ -316,4 +316,21 @@ class MmuChecksTest {
         assertThat(broken(store(PTE, page(1024, ""), null), store(PTE, null, DIRTY), BACK))
                 .isEmpty();
     }
+
+    @Test
+    void aCallThatRevokesAccessCompletesTheFlushOfAnotherThread() {
+        MmuEvent unmap = new MmuEvent.Revoking(7, 512, 513, true, OTHER);
+        MmuEvent protect = new MmuEvent.Revoking(7, 512, 513, false, OTHER);
+        Returned done = new Returned(7, OTHER);
+        Stored readOnly = store(PTE, page(1024, ""), null);
+        assertThat(broken(readOnly, unmap, done)).containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
+        assertThat(broken(CLEAR, STORES, FLUSH, protect, new Barrier(true, false, 1), done))
+                .containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
+        assertThat(broken(CLEAR, unmap, STORES, FLUSH, FULL, done)).isEmpty();
+        assertThat(broken(readOnly, protect, done)).isEmpty();
+        assertThat(broken(unmap, CLEAR, done)).as("may have been mapped again").isEmpty();
+        assertThat(broken(CLEAR, unmap, new Returned(7, OTHER, false), done)).isEmpty();
+        assertThat(broken(store(NEIGHBOUR, DIRTY, null), unmap, done)).isEmpty();
+        assertThat(broken(store(PMD, DIRTY, null), unmap, done)).isEmpty();
+    }
 }

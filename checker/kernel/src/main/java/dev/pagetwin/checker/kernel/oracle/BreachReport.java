@@ -75,6 +75,7 @@ public final class BreachReport {
             case BLOCK_FLUSHED_BEFORE_SET -> "a contiguous block is set again, and not flushed, while " + old;
             case NO_STALE_TRANSLATION ->
                 (breach.other() instanceof MmuEvent.Idle ? "a thread sleeps while " : "the call returns while ") + old;
+            case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + old;
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
@@ -103,11 +104,15 @@ public final class BreachReport {
                     text(store.now()),
                     text(store.now()));
         } else if (shortfall != null && other != store) {
+            String returning =
+                    breach.rule() == MmuRule.OWED_FLUSH_IS_AWAITED ? "another thread revokes access and" : "the thread";
             String what = other instanceof Filled fill
                     ? "frame " + hex(fill.frame()) + " gets new data"
                     : other instanceof MmuEvent.Recycled pages
                             ? "frame " + hex(pages.frame()) + " is freed"
-                            : other instanceof MmuEvent.Idle ? "the thread sleeps" : "the thread returns to user space";
+                            : other instanceof MmuEvent.Idle
+                                    ? "the thread sleeps"
+                                    : returning + " returns to user space";
             event(other, what, text(store.now()), both(store.was(), store.now()));
         }
         return String.join("\n", lines);

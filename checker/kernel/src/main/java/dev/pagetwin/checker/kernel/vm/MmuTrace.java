@@ -112,7 +112,8 @@ public final class MmuTrace {
                         thread);
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
-            case RETURN -> new MmuEvent.Returned(asid, thread);
+            case REVOKE -> new MmuEvent.Revoking(asid, page, page - (-now >> pageBits), atomic, thread);
+            case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);

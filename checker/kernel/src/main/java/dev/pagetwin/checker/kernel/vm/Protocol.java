@@ -183,6 +183,9 @@ public final class Protocol {
         STORE,
         TLBI,
         DSB,
+        /** {@code now} has the length of the range in bytes, and {@code atomic} says whether reads are revoked too. */
+        REVOKE,
+        /** {@code now} is 1 unless the result is 0. */
         RETURN,
         IDLE,
         FILL,

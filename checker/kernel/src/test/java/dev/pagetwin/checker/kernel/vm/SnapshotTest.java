@@ -87,7 +87,10 @@ public class SnapshotTest {
             assertThat(without.mmu().events()).isEmpty();
             MmuChecks checks = with.mmu().check(EnumSet.allOf(Exemption.class));
             assertThat(checks.breaches()).isEmpty();
-            assertThat(MmuRule.values()).allMatch(rule -> checks.reached(rule) > 0);
+            assertThat(MmuRule.values())
+                    .filteredOn(rule -> checks.reached(rule) == 0)
+                    .as("only a race reaches it")
+                    .containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
 
             List<MmuEvent> noBarriers = with.mmu().events().stream()
                     .filter(event -> !(event instanceof MmuEvent.Barrier))
