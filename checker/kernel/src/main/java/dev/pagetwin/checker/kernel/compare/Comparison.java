@@ -144,6 +144,11 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
          * than many calls, and the boot decides which call has to make it.
          */
         boolean lasts(Transition transition, Costs.Metric metric) {
+            if (metric.isExemption()) {
+                return DISTURBANCES.stream()
+                        .allMatch(
+                                one -> needs(tested, transition, metric, one) && !needs(base, transition, metric, one));
+            }
             if (metric != Costs.Metric.INSTRUCTIONS) {
                 return metric == Costs.Metric.INVALIDATIONS
                         || !lasting(transition).isEmpty();
@@ -166,6 +171,11 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
                                 || 2 * (now.instructions() - was.instructions()) * Long.signum(difference)
                                         >= Math.abs(difference));
             });
+        }
+
+        private boolean needs(Runner runner, Transition transition, Costs.Metric exemption, Disturbance disturbance) {
+            Subject.Observed seen = repeat(runner, transition, transition.program(), disturbance);
+            return exemption.uses(seen.outcome().monitoring().rules()) > 0;
         }
 
         private Subject.Observed repeat(Runner runner, Transition transition, Program whole, Disturbance disturbance) {

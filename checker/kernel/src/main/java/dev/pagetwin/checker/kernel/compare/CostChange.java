@@ -26,6 +26,11 @@ public record CostChange(CallType type, Metric metric, int transitions, long now
         return now > was;
     }
 
+    /** Whether flushes have vanished, or only the patch needs an exemption. Either may be wrong in a race that never ran. */
+    public boolean needsReview() {
+        return metric.isExemption() || metric == Metric.INVALIDATIONS && !costsMore();
+    }
+
     /**
      * The calls that cost more first, and the greatest ratio first.
      *
@@ -51,6 +56,7 @@ public record CostChange(CallType type, Metric metric, int transitions, long now
         Map<List<Object>, CostChange> changes = new LinkedHashMap<>();
         byGroup.values().stream()
                 .filter(sum -> 100 * Math.abs(sum.now - sum.was) > PERCENT * sum.was)
+                .filter(sum -> !sum.metric.isExemption() || sum.was == 0)
                 .forEach(sum -> {
                     List<Object> key = List.of(sum.type, sum.metric, sum.costsMore());
                     // Once a group has shown that the call changes for good, the others are believed.

@@ -1,9 +1,14 @@
 package dev.pagetwin.checker.kernel.observe;
 
 import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.spec.monitor.Exemption;
+import dev.pagetwin.spec.monitor.MmuChecks;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The counts of a call by {@link Metric}, on the kernel under test and on its base.
@@ -11,19 +16,40 @@ import java.util.stream.IntStream;
  * @param interrupted whether an interrupt hit it on one kernel and not on the other. Its handler is in the counts.
  */
 public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
-    /** What a call costs. The last two are 1 if a page lacks what it has on the other kernel. */
+    /** What a call costs. A loss is 1 if a page lacks what it has on the other kernel. Exemptions count their uses. */
     public enum Metric {
         INSTRUCTIONS("instruction"),
         INVALIDATIONS("TLB invalidation"),
         FAULTS("page fault"),
         SWAP_IO("swap I/O"),
         LOST_LARGE_FOLIOS("lost large folio"),
-        LOST_CONTPTE("lost contpte mapping");
+        LOST_CONTPTE("lost contpte mapping"),
+        SPURIOUS_FAULT(Exemption.SPURIOUS_FAULT),
+        DEFERRED_FLUSH(Exemption.DEFERRED_FLUSH),
+        LATE_BLOCK_FLUSH(Exemption.LATE_BLOCK_FLUSH),
+        LAZY_FREE(Exemption.LAZY_FREE),
+        ZERO_PAGE(Exemption.ZERO_PAGE);
 
         private final String unit;
+        private final @Nullable Exemption exemption;
 
         Metric(String unit) {
             this.unit = unit;
+            this.exemption = null;
+        }
+
+        Metric(Exemption exemption) {
+            this.unit = Output.lower(exemption) + " exemption";
+            this.exemption = exemption;
+        }
+
+        public boolean isExemption() {
+            return exemption != null;
+        }
+
+        /** How often a run has needed this exemption; 0 for another metric. */
+        public long uses(MmuChecks rules) {
+            return exemption == null ? 0 : rules.exempted(exemption);
         }
 
         public String unit() {
@@ -32,15 +58,21 @@ public record Costs(List<Long> now, List<Long> was, boolean interrupted) {
     }
 
     /** A call on one kernel. {@code before} has the counters from just before it. */
-    public record Reading(Trace.Cost cost, Behaviour behaviour, Map<String, Long> before) {
+    public record Reading(Trace.Cost cost, Behaviour behaviour, Map<String, Long> before, MmuChecks rules) {
         private List<Long> counts(Reading other) {
-            return List.of(
+            Stream<Long> work = Stream.of(
                     cost.instructions(),
                     cost.invalidations(),
                     events("pgfault"),
                     events("pswpin") + events("pswpout"),
                     lost("thp", behaviour.pages(), other.behaviour.pages()),
                     lost("cont", behaviour.pages(), other.behaviour.pages()));
+            return Stream.concat(
+                            work,
+                            Stream.of(Metric.values())
+                                    .filter(Metric::isExemption)
+                                    .map(one -> one.uses(rules)))
+                    .toList();
         }
 
         /** Both readings include the faults of the process that makes them, which need not be the same one. */

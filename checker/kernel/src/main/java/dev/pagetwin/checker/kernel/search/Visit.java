@@ -215,8 +215,16 @@ public final class Visit {
         return ours == null || theirs == null || !bare.ranPatch() || bare.idle() || !comparable
                 ? null
                 : Costs.of(
-                        new Costs.Reading(ours, now.behaviour(), now.before()),
-                        new Costs.Reading(theirs, was.behaviour(), was.before()));
+                        new Costs.Reading(
+                                ours,
+                                now.behaviour(),
+                                now.before(),
+                                now.outcome().monitoring().rules()),
+                        new Costs.Reading(
+                                theirs,
+                                was.behaviour(),
+                                was.before(),
+                                was.outcome().monitoring().rules()));
     }
 
     private void add(Transition transition, Code code, String key) {

@@ -190,4 +190,21 @@ class ComparisonTest {
                 .extracting(one -> one.difference().observable().category())
                 .containsExactly(Observable.Category.COUNTER, Observable.Category.PAGE_STATE);
     }
+
+    @Test
+    void anExemptionIsReportedIfOnlyThePatchNeedsIt() {
+        String plain = "plain-store on madvise.free";
+        assertThat(compare(plain, "madvise.free").costs())
+                .extracting(CostChange::metric, CostChange::needsReview)
+                .containsExactly(tuple(Metric.LAZY_FREE, true));
+        assertThat(search(plain, plain, "madvise.free").comparison().costs()).isEmpty();
+        assertThat(search("", plain, "madvise.free").comparison().costs()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"INVALIDATIONS, 1, true", "INVALIDATIONS, 3, false", "INSTRUCTIONS, 1, false"})
+    void aVanishedFlushNeedsReview(Metric metric, long now, boolean review) {
+        assertThat(new CostChange(CallType.FORK, metric, 1, now, 2, null).needsReview())
+                .isEqualTo(review);
+    }
 }

@@ -300,10 +300,12 @@ record SearchReport(
 
     /** One cause moves the costs of many calls, so the terminal has only the greatest changes. */
     private static void describeCosts(KernelSummary summary, List<CostChange> all) {
-        for (Topic topic : List.of(Topic.COSTLIER, Topic.CHEAPER)) {
-            List<CostChange> costs = all.stream()
-                    .filter(cost -> cost.costsMore() == (topic == Topic.COSTLIER))
-                    .toList();
+        if (all.stream().anyMatch(CostChange::needsReview)) {
+            summary.caveat("TLB maintenance needs review");
+        }
+        for (Topic topic : List.of(Topic.REVIEW, Topic.COSTLIER, Topic.CHEAPER)) {
+            List<CostChange> costs =
+                    all.stream().filter(cost -> topic == topicOf(cost)).toList();
             if (!costs.isEmpty()) {
                 summary.line(
                         topic,
@@ -316,6 +318,10 @@ record SearchReport(
                     briefly(cost) + " in " + Phrases.count(cost.transitions(), "transition") + "; most "
                             + after(cost.example().after())));
         }
+    }
+
+    private static Topic topicOf(CostChange cost) {
+        return cost.needsReview() ? Topic.REVIEW : cost.costsMore() ? Topic.COSTLIER : Topic.CHEAPER;
     }
 
     private static String briefly(CostChange cost) {

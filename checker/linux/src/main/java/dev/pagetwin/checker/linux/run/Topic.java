@@ -11,6 +11,8 @@ enum Topic {
     WARNING,
     /** Behaviour changes come here. */
     CHANGED,
+    /** Flushes that have vanished, and exemptions from the TLB rules that only the patch needs. */
+    REVIEW,
     UNTESTED,
     COSTLIER,
     CHEAPER,
