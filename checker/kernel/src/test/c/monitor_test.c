@@ -167,6 +167,22 @@ static void only_calls_that_revoke_access_are_reported(void)
 	EXPECT(system_call(MADVISE, 20 /* COLD */) == 0);
 }
 
+static void only_the_first_barrier_after_tags_is_reported(void)
+{
+	EXPECT(orders_stores(0xd5033abf /* dmb ishst */) && orders_stores(0xc89ffc01 /* stlr */));
+	EXPECT(orders_stores(0xc8e1fc02 /* casal */) && orders_stores(0xf8e13002 /* ldsetal */));
+	EXPECT(!orders_stores(0xd50339bf /* dmb ishld */) && !orders_stores(0xc8dffc01 /* ldar */));
+	EXPECT(!orders_stores(0xd50336bf /* dmb nshst */) &&
+	       !orders_stores(0xf821301f /* stset */));
+	registers[X0] = DATA;
+	on_fill(0, (void *)0xd9a00000UL /* stgm x0, [x0] */);
+	for (u64 turn = 0; turn < 2; turn++) {
+		event_count = 0;
+		on_order(0, NULL);
+		EXPECT(event_count == !turn);
+	}
+}
+
 int main(void)
 {
 	monitor_prepare(RAM_SIZE, 2);
@@ -177,5 +193,6 @@ int main(void)
 	cpus_are_told_apart_by_their_own_data();
 	an_address_space_ends_with_its_last_entry();
 	only_calls_that_revoke_access_are_reported();
+	only_the_first_barrier_after_tags_is_reported();
 	return failures;
 }

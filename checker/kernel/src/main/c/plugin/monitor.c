@@ -60,6 +60,8 @@ static struct state {
 	u16 roots;
 	/* The page whose first bytes were cleared last. memset() may stop before its end. */
 	u64 clearing;
+	/* Whether tags were written since the last EVENT_ORDER. */
+	u8 unordered;
 	u16 asids[MAX_CPUS];
 	u8 switched[MAX_CPUS];
 	/* From its SVC until the kernel stack tells its thread. */
@@ -504,8 +506,28 @@ static void on_fill(unsigned int cpu, void *data)
 		state->clearing = 0;
 		report_fill(EVENT_FILL, address, 1);
 	}
-	if (starts_tags)
+	if (starts_tags) {
+		state->unordered = 1;
 		report_fill(EVENT_TAG_FILL, address, writes_all_tags(word));
+	}
+}
+
+/* A release orders only its own store, but with a later acquire it orders all. So each counts. */
+static int orders_stores(u32 word)
+{
+	return ((word & 0xfffff2ff) == 0xd50332bf /* DMB */ && (word >> 10 & 3) != 1 /* NSH */) ||
+	       (word & 0x3f408000) == 0x08008000 /* STLR, STLXR, CASL */ ||
+	       (word & 0x3fe08000) == 0x08e08000 /* CASAL */ ||
+	       (word & 0x3f600c00) == 0x38600000 /* SWPL, LDADDAL and so on */;
+}
+
+static void on_order(unsigned int cpu, void *unused)
+{
+	if (!state->unordered)
+		return;
+	state->unordered = 0;
+	record(&(struct event){
+		.type = EVENT_ORDER, .bbm_level = bbm_level, .page_bits = page_bits });
 }
 
 /* Its arguments are a struct page and an order. */
@@ -710,6 +732,8 @@ void monitor_instrument(void *instruction, u64 pc, u32 word)
 	if (callback)
 		qemu_plugin_register_vcpu_insn_exec_cb(instruction, callback, READS_REGISTERS,
 		                                       (void *)(pc << 32 | word));
+	if (orders_stores(word))
+		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_order, NO_REGISTERS, NULL);
 	if (state_is_allocator_hook(pc))
 		qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_allocator, READS_REGISTERS,
 		                                       (void *)(pc << 32));

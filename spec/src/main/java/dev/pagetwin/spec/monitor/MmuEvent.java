@@ -63,6 +63,9 @@ public sealed interface MmuEvent {
      */
     record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
 
+    /** A {@code DMB} or a store-release, on any CPU. Only the first after a {@link TagsFilled} is needed. */
+    record Ordered() implements MmuEvent {}
+
     /**
      * A thread began a system call. If that succeeds, no write may go through the old translations of some pages.
      *

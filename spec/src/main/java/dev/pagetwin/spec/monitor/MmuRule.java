@@ -24,7 +24,9 @@ public enum MmuRule {
     NO_LOST_DIRTY_BIT("NoLostDirtyBit", "A clean PTE that hardware may make dirty is changed only atomically."),
     /** Otherwise another thread sees the tags of the frame's last owner, or loses those that it stores. */
     TAGS_BEFORE_MAPPING(
-            "TagsBeforeMapping", "A page's tags are initialised or restored before a PTE gives access to them.");
+            "TagsBeforeMapping", "A page's tags are initialised or restored before a PTE gives access to them."),
+    /** Otherwise another CPU may see the PTE first. Source: {@code mte_sync_tags}. */
+    BARRIER_AFTER_TAGS("BarrierAfterTags", "A barrier orders a page's tags before the PTE that gives access to them.");
 
     private final String title;
     private final String sentence;

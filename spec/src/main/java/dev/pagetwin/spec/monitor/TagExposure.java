@@ -11,7 +11,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@link MmuRule#TAGS_BEFORE_MAPPING}. Hardware cannot tell a new page from an old one that is cleared, so only what one
+ * {@link MmuRule#TAGS_BEFORE_MAPPING} and {@link MmuRule#BARRIER_AFTER_TAGS}.
+ * Hardware cannot tell a new page from an old one that is cleared, so only what one
  * thread does before it returns to user space is compared.
  */
 final class TagExposure {
@@ -28,6 +29,9 @@ final class TagExposure {
     /** By thread: the frames that it has put into those maps. */
     private final Map<Long, Set<Long>> touched = new HashMap<>();
 
+    /** The frames whose tags were written since the last barrier. */
+    private Set<Long> unordered = new HashSet<>();
+
     TagExposure(MmuChecks checks) {
         this.checks = checks;
     }
@@ -41,12 +45,15 @@ final class TagExposure {
             exposed.remove(fill.frame());
         } else if (event instanceof TagsFilled tags) {
             newTags.put(tags.frame(), tags);
+            unordered.add(tags.frame());
             touch(tags.thread(), tags.frame());
             newData.remove(tags.frame());
             Stored early = exposed.remove(tags.frame());
             if (early != null && tags.all() && early.thread() == tags.thread() && !isZeroPage(early.now())) {
                 checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, early, null, null, tags));
             }
+        } else if (event instanceof MmuEvent.Ordered || event instanceof MmuEvent.Barrier dsb && !dsb.local()) {
+            unordered = new HashSet<>();
         } else if (event instanceof Returned back) {
             for (Long frame : touched.getOrDefault(back.thread(), Set.of())) {
                 newData.computeIfPresent(frame, (any, fill) -> fill.thread() == back.thread() ? null : fill);
@@ -85,6 +92,11 @@ final class TagExposure {
             checks.expect(
                     MmuRule.TAGS_BEFORE_MAPPING,
                     untagged ? new Breach(MmuRule.TAGS_BEFORE_MAPPING, store, null, null, fill) : null);
+            if (tags != null && tags.thread() == store.thread()) {
+                MmuRule rule = MmuRule.BARRIER_AFTER_TAGS;
+                checks.expect(
+                        rule, unordered.contains(tags.frame()) ? new Breach(rule, store, null, null, tags) : null);
+            }
             exposed.put(now.frame() + i, store);
             touch(store.thread(), now.frame() + i);
         }

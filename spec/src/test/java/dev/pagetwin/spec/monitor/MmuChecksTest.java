@@ -291,8 +291,8 @@ class MmuChecksTest {
         assertThat(broken(map, tags)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
         assertThat(broken(data, store(PTE, page(1024, ""), page(1024, "tagged"))))
                 .containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
-        assertThat(broken(data, tags, map)).isEmpty();
-        assertThat(broken(tags, data, map)).isEmpty();
+        assertThat(broken(data, tags, STORES, map)).isEmpty();
+        assertThat(broken(tags, STORES, data, map)).isEmpty();
         assertThat(broken(data, new TagsFilled(1024, true, OTHER), new Returned(7, OTHER), map))
                 .isEmpty();
         assertThat(broken(new TagsFilled(1024, true, OTHER), data, map)).containsExactly(MmuRule.TAGS_BEFORE_MAPPING);
@@ -332,5 +332,16 @@ class MmuChecksTest {
         assertThat(broken(CLEAR, unmap, new Returned(7, OTHER, false), done)).isEmpty();
         assertThat(broken(store(NEIGHBOUR, DIRTY, null), unmap, done)).isEmpty();
         assertThat(broken(store(PMD, DIRTY, null), unmap, done)).isEmpty();
+    }
+
+    @Test
+    void aBarrierComesBetweenTagsAndTheirPte() {
+        Stored map = store(PTE, null, page(1024, "tagged"));
+        TagsFilled tags = new TagsFilled(1024, true, THREAD);
+        MmuEvent dmb = new MmuEvent.Ordered();
+        assertThat(broken(dmb, tags, map, dmb)).containsExactly(MmuRule.BARRIER_AFTER_TAGS);
+        assertThat(broken(tags, new Barrier(true, true, 0), map)).containsExactly(MmuRule.BARRIER_AFTER_TAGS);
+        assertThat(broken(tags, dmb, new TagsFilled(1025, true, THREAD), map)).isEmpty();
+        assertThat(broken(tags, store(PTE, null, DIRTY))).isEmpty();
     }
 }

@@ -79,6 +79,7 @@ public final class BreachReport {
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
+            case BARRIER_AFTER_TAGS -> "a tagged page is mapped with no barrier after its tags";
         };
     }
 
@@ -90,6 +91,10 @@ public final class BreachReport {
         if (shortfall == null && other instanceof Filled fill) {
             event(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", held, held);
         }
+        boolean tagsFirst = breach.rule() == MmuRule.BARRIER_AFTER_TAGS;
+        if (tagsFirst && other instanceof TagsFilled tags) {
+            event(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", held, held);
+        }
         event(store, describe(store), text(store.now()) + "; was " + held, both(store.was(), store.now()));
         if (shortfall != null && other != store) {
             Invalidated flush = breach.flush();
@@ -97,7 +102,7 @@ public final class BreachReport {
         }
         if (other instanceof Stored made && made != store) {
             event(made, describe(made), text(made.now()), both(store.was(), made.now()));
-        } else if (other instanceof TagsFilled tags) {
+        } else if (!tagsFirst && other instanceof TagsFilled tags) {
             event(
                     tags,
                     "the tags of frame " + hex(tags.frame()) + " are written",

@@ -114,6 +114,7 @@ public final class MmuTrace {
             case DSB -> dsb((int) was, cpu);
             case REVOKE -> new MmuEvent.Revoking(asid, page, page - (-now >> pageBits), atomic, thread);
             case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
+            case ORDER -> new MmuEvent.Ordered();
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);

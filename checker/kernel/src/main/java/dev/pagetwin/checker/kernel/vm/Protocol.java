@@ -190,6 +190,7 @@ public final class Protocol {
         IDLE,
         FILL,
         TAG_FILL,
+        ORDER,
         /** {@code now} has the order of the pages. */
         RECYCLE,
         END
