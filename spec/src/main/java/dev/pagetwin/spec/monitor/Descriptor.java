@@ -7,6 +7,7 @@ package dev.pagetwin.spec.monitor;
  * @param table whether it points to a table. A walk cache holds such an entry; its further fields are false.
  * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
  * @param dirty whether a write needs no update of the entry
+ * @param softwareDirty Linux's {@code PTE_DIRTY}
  * @param young the access flag
  * @param special Linux's {@code PTE_SPECIAL}, which the zero page has
  * @param attributes the other bits of its memory type, shareability and scope
@@ -20,13 +21,14 @@ public record Descriptor(
         boolean executable,
         boolean writable,
         boolean dirty,
+        boolean softwareDirty,
         boolean young,
         boolean special,
         int attributes) {
 
     /** An entry that points to the table in this frame. */
     public static Descriptor ofTable(long frame) {
-        return new Descriptor(frame, true, false, false, false, false, false, false, false, false, 0);
+        return new Descriptor(frame, true, false, false, false, false, false, false, false, false, false, 0);
     }
 
     /** Whether a TLB may hold both for one address. Arm lets memory change between tagged and untagged in place. */
@@ -54,8 +56,9 @@ public record Descriptor(
         return tagged && user;
     }
 
+    /** Without the access flag and {@code PTE_DIRTY}, whose changes need no flush. */
     Descriptor old() {
         return new Descriptor(
-                frame, table, contiguous, tagged, user, executable, writable, dirty, false, special, attributes);
+                frame, table, contiguous, tagged, user, executable, writable, dirty, false, false, special, attributes);
     }
 }

@@ -22,6 +22,8 @@ public enum MmuRule {
             "NoReuseBeforeFlush", "A frame or page table is freed or reused only when no TLB can reach it."),
     /** Hardware may make it dirty between the kernel's load and its store. */
     NO_LOST_DIRTY_BIT("NoLostDirtyBit", "A clean PTE that hardware may make dirty is changed only atomically."),
+    /** Otherwise a CPU or device that cannot update PTEs faults on every write, forever. Source: {@code pte_mkdirty}. */
+    DIRTY_FOR_HARDWARE("DirtyForHardware", "A writable PTE that software has made dirty is dirty for hardware too."),
     /** Otherwise another thread sees the tags of the frame's last owner, or loses those that it stores. */
     TAGS_BEFORE_MAPPING(
             "TagsBeforeMapping", "A page's tags are initialised or restored before a PTE gives access to them."),

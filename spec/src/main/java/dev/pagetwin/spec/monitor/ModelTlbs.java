@@ -66,6 +66,7 @@ final class ModelTlbs {
                         false,
                         pte.writable(),
                         pte.writes(),
+                        false,
                         true,
                         false,
                         0);

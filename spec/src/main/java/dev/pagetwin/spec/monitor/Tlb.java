@@ -72,16 +72,7 @@ final class Tlb {
     private void store(Stored store) {
         Descriptor was = store.was();
         Descriptor now = store.now();
-        if (was != null && was.writable() && !was.dirty()) {
-            boolean safe = store.atomic()
-                    || now != null && now.dirty()
-                    || now != null && was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE);
-            Breach breach = safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null);
-            checks.expect(MmuRule.NO_LOST_DIRTY_BIT, now == null ? null : breach);
-            if (breach != null && now == null) {
-                suspect(breach);
-            }
-        }
+        checkDirtyState(store, was, now);
         if (was != null && !standsFor(was, now)) {
             stale.computeIfAbsent(store.entry().asid(), any -> new StaleTranslations())
                     .add(new StaleTranslation(store, was));
@@ -99,6 +90,23 @@ final class Tlb {
                 checks.expect(MmuRule.BLOCK_FLUSHED_BEFORE_SET, null);
             }
             checks.expect(MmuRule.BREAK_BEFORE_MAKE, conflict(near, store, now));
+        }
+    }
+
+    private void checkDirtyState(Stored store, @Nullable Descriptor was, @Nullable Descriptor now) {
+        if (was != null && was.writable() && !was.dirty()) {
+            boolean safe = store.atomic()
+                    || now != null && now.dirty()
+                    || now != null && was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE);
+            Breach breach = safe ? null : new Breach(MmuRule.NO_LOST_DIRTY_BIT, store, null, null, null);
+            checks.expect(MmuRule.NO_LOST_DIRTY_BIT, now == null ? null : breach);
+            if (breach != null && now == null) {
+                suspect(breach);
+            }
+        }
+        if (now != null && now.writable() && now.softwareDirty()) {
+            MmuRule rule = MmuRule.DIRTY_FOR_HARDWARE;
+            checks.expect(rule, now.dirty() ? null : new Breach(rule, store, null, null, null));
         }
     }
 

@@ -43,6 +43,7 @@ class MmuChecksTest {
                 bits.contains("exec"),
                 bits.contains("dirty") || bits.contains("clean"),
                 bits.contains("dirty"),
+                bits.contains("software"),
                 !bits.contains("old"),
                 bits.contains("special"),
                 0);
@@ -343,5 +344,13 @@ class MmuChecksTest {
         assertThat(broken(tags, new Barrier(true, true, 0), map)).containsExactly(MmuRule.BARRIER_AFTER_TAGS);
         assertThat(broken(tags, dmb, new TagsFilled(1025, true, THREAD), map)).isEmpty();
         assertThat(broken(tags, store(PTE, null, DIRTY))).isEmpty();
+    }
+
+    @Test
+    void aWritablePteThatSoftwareMadeDirtyIsDirtyForHardware() {
+        assertThat(broken(store(PMD, null, page(1024, "software clean")))).containsExactly(MmuRule.DIRTY_FOR_HARDWARE);
+        for (String bits : List.of("software dirty", "software", "clean")) {
+            assertThat(broken(store(PTE, null, page(1024, bits)))).as(bits).isEmpty();
+        }
     }
 }

@@ -78,6 +78,7 @@ public final class BreachReport {
             case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + old;
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
+            case DIRTY_FOR_HARDWARE -> "a writable entry has PTE_DIRTY, and is read-only for hardware";
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
             case BARRIER_AFTER_TAGS -> "a tagged page is mapped with no barrier after its tags";
         };

@@ -149,6 +149,7 @@ public final class MmuTrace {
                 !bit(bits, 54),
                 dirty || bit(bits, 51),
                 dirty,
+                bit(bits, 55),
                 bit(bits, 10),
                 bit(bits, 56),
                 (int) (bits & ATTRIBUTES | field(bits, 53, 1)));

@@ -48,7 +48,7 @@ class MmuTraceTest {
     void aDescriptorDependsOnItsLevel() {
         assertThat(MmuTrace.descriptor(0x0078000043201fc7L, 12, 12))
                 .isEqualTo(new Descriptor(
-                        0x43201, false, true, true, true, false, true, false, true, false, 0x804 | 0x300 | 1));
+                        0x43201, false, true, true, true, false, true, false, false, true, false, 0x804 | 0x300 | 1));
         assertThat(MmuTrace.descriptor(0x43201003L, 12, 21).table()).isTrue();
         assertThat(MmuTrace.descriptor(0x43200001L, 12, 21).table()).isFalse();
         assertThat(MmuTrace.descriptor(0x43200001L, 12, 12)).isNull();
