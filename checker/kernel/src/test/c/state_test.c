@@ -58,6 +58,8 @@ static void describe_kernel(void)
 		{ LAYOUT_PAGE_HEAD, 8 },
 		{ LAYOUT_FOLIO_REFCOUNT, 16 },
 		{ LAYOUT_FOLIO_MAPPING, 24 },
+		{ LAYOUT_FOLIO_ORDER, 32 },
+		{ LAYOUT_FOLIO_ENTIRE_MAPCOUNT, 40 },
 		{ LAYOUT_PG_TAGGED, TAGGED_BIT },
 		{ LAYOUT_SWAP_INFO, DEVICES },
 		{ LAYOUT_SWAP_TYPES, 1 },
@@ -98,7 +100,7 @@ static void boot(const char *thread)
 static int step(void)
 {
 	poke(ROOT, PFN << PAGE_BITS | PTE_VALID);
-	state_before_call(1, &caller, &(struct range){ 0, PAGE });
+	state_before_call(1, &caller, &(struct range){ 0, PAGE }, 0);
 	poke(ROOT, 0);
 	state_after_step();
 	return message_size > 0;
@@ -164,6 +166,22 @@ static void saved_tags_are_found_in_an_xarray_with_a_cycle(void)
 	EXPECT(slots[0].entry == 7 && slots[0].saved_tags && slots[0].use == SLOT_FREE);
 }
 
+static void a_hugetlb_page_is_one_frame_with_one_mapping(void)
+{
+	boot("rcu_preempt");
+	for (u64 i = 0; i < 4; i++)
+		poke(ROOT + i * sizeof(u64), (4 + i) << PAGE_BITS | PTE_VALID);
+	state_before_call(1, &caller, &(struct range){ 0, 4 * PAGE }, 2);
+	poke(page_of(4), 1 << L(PG_HEAD));
+	poke(page_of(4) + L(FOLIO_ORDER), 2);
+	poke(page_of(4) + L(FOLIO_REFCOUNT), 1);
+	poke(page_of(4) + L(FOLIO_MAPPING), MM);
+	EXPECT(read_state(&caller.root, 1) && frame_count == 1 && mapping_count == 1);
+	EXPECT(frames[0].mapcount == 1 && frames[0].references == 1);
+	EXPECT(is_first_visit(TABLE, PAGE_BITS + 9) && !is_first_visit(TABLE, PAGE_BITS + 9));
+	state_forget();
+}
+
 static u64 time_now;
 static int all_roots;
 
@@ -218,6 +236,7 @@ int main(void)
 	a_page_without_a_mapping_is_reported();
 	a_slot_without_an_entry_is_shmems_only_if_shmem_has_swapped();
 	saved_tags_are_found_in_an_xarray_with_a_cycle();
+	a_hugetlb_page_is_one_frame_with_one_mapping();
 	a_users_program_is_read_while_its_other_threads_wait();
 	return failures;
 }

@@ -233,8 +233,9 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		emit_page_tables(tables, message);
 		break;
 	case MESSAGE_BEGIN:
-		if (!footprints && cpus == 1 && !calls[0].hugetlb)
-			state_before_call(message->index, tables, &message->range);
+		if (!footprints && cpus == 1)
+			state_before_call(message->index, tables, &message->range,
+			                  calls[0].hugetlb);
 		footprint_emit(begun_call);
 		begun_call = message->index;
 		hooks_begin_call(begun_call);

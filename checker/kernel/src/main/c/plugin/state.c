@@ -14,6 +14,7 @@ enum {
 	MAX_FRAMES = 12,
 	MAX_SLOTS = 2 * MAX_FRAMES + 1,
 	MAX_MAPPINGS = 1024,
+	MAX_PMD_TABLES = 1024,
 	MAX_TASKS = 1024,
 	MAX_NODES = 1 << 16,
 	OFFSET_BITS = 48,
@@ -38,11 +39,14 @@ static struct tables kernel, user;
 static int first_call = NO_CALL;
 static u64 addresses[MAX_ADDRESSES];
 static u64 address_count;
+/* If not 0, each frame is the first of a hugetlb page, and stands for all of it. */
+static int hugetlb_order;
 
 static struct frame frames[MAX_FRAMES];
 static struct slot slots[MAX_SLOTS];
 static struct mapping mappings[MAX_MAPPINGS];
-static u64 frame_count, slot_count, mapping_count;
+static u64 pmd_tables[MAX_PMD_TABLES];
+static u64 frame_count, slot_count, mapping_count, pmd_table_count;
 
 /* Whether a kworker may be in the middle of freeing a page. */
 static int worker_busy;
@@ -165,6 +169,7 @@ static void sample(const struct tables *tables, u64 address)
 	u64 entry = walk(tables, address, &shift);
 	u64 pfn = pfn_of(entry, shift) + (address % (1UL << shift) >> user.page_bits);
 
+	pfn &= -(1UL << hugetlb_order);
 	if (!is_present(entry) && shift == user.page_bits)
 		add_slot(swap_entry_in(entry), MAX_FRAMES);
 	if (!is_present(entry) || entry & L(SPECIAL) || frame_count == MAX_FRAMES)
@@ -176,11 +181,12 @@ static void sample(const struct tables *tables, u64 address)
 	frames[frame_count++] = (struct frame){ pfn };
 }
 
-void state_before_call(int call, const struct tables *caller, const struct range *range)
+void state_before_call(int call, const struct tables *caller, const struct range *range, int order)
 {
 	if (!L(INIT_TASK))
 		return;
 	user = *caller;
+	hugetlb_order = order;
 	first_call = first_call == NO_CALL ? call : first_call;
 	for (int end = 0; end < 2 && address_count < MAX_ADDRESSES; end++) {
 		addresses[address_count] =
@@ -250,10 +256,18 @@ static int read_frame(struct frame *frame, struct folio *folio)
 		                 large ? 1UL << peek(head + L(FOLIO_ORDER), 1) : 1 };
 	frame->flags = has(page, L(PG_TAGGED)) << FRAME_TAGGED |
 	               has(page, L(PG_TAG_LOCK)) << FRAME_TAG_LOCK | !references << FRAME_FREE;
-	if (!references && worker_busy)
+	/* The hugetlb pool is not the page allocator, and need not clear flags. */
+	if (!references && (worker_busy || hugetlb_order))
 		frame->flags = 1 << FRAME_FREE;
 	if (!references)
 		return 1;
+	if (hugetlb_order) {
+		frame->flags |= anonymous << FRAME_ANONYMOUS;
+		frame->flags |= (anonymous && has(head, L(PG_EXCLUSIVE))) << FRAME_EXCLUSIVE;
+		frame->mapcount = counter(head + L(FOLIO_ENTIRE_MAPCOUNT)) + 1;
+		frame->references = references;
+		return mapping && folio->pages == 1UL << hugetlb_order;
+	}
 	if (!mapping && !large && !cached) {
 		frame->flags = 1 << FRAME_OWNERLESS;
 		/* A user's program also maps the vDSO and the rings of io_uring. */
@@ -374,16 +388,29 @@ static void visit_present(int process, u64 address, u64 entry, int shift)
 			add_mapping((struct mapping){
 				process, address + ((pfn - first) << user.page_bits), entry, pfn,
 				.block_folios = block > 1 ? folios_in_block(pfn, block) : 0 });
-		} else if (first - folios[i].first < folios[i].pages) {
+		} else if (!hugetlb_order && first - folios[i].first < folios[i].pages) {
 			folios[i].others++;
 		}
 	}
 }
 
+/* Processes may share a table of hugetlb PMDs, whose entries then count once. */
+static int is_first_visit(u64 table, int shift)
+{
+	if (!hugetlb_order || shift != 2 * user.page_bits - 3)
+		return 1;
+	for (u64 i = 0; i < pmd_table_count && i < MAX_PMD_TABLES; i++) {
+		if (pmd_tables[i] == table)
+			return 0;
+	}
+	pmd_tables[pmd_table_count++ % MAX_PMD_TABLES] = table;
+	return 1;
+}
+
 static void visit_table(int process, u64 table, u64 address, int shift, u64 entries)
 {
 	int index_bits = user.page_bits - 3, leaf = shift == user.page_bits;
-	u64 *contents = physical(table);
+	u64 *contents = is_first_visit(table, shift) ? physical(table) : NULL;
 
 	for (u64 i = 0; contents && i < entries; i++) {
 		u64 entry = contents[i], va = address + (i << shift);
@@ -437,7 +464,7 @@ static int read_state(const u64 *roots, int processes)
 		if (!read_slot(&slots[i]))
 			return 0;
 	}
-	return mapping_count <= MAX_MAPPINGS;
+	return mapping_count <= MAX_MAPPINGS && pmd_table_count <= MAX_PMD_TABLES;
 }
 
 static u8 *append(u8 *end, u64 count, const void *elements, u64 size)
@@ -544,7 +571,8 @@ void state_returning(u64 thread, int (*complete)(const u64 *roots, int count))
 void state_forget(void)
 {
 	first_call = NO_CALL;
-	address_count = frame_count = slot_count = mapping_count = 0;
+	address_count = frame_count = slot_count = mapping_count = pmd_table_count = 0;
+	hugetlb_order = 0;
 }
 
 int state_is_allocator_hook(u64 address)

@@ -6,8 +6,9 @@
 /* Takes the plugin's argument. Without it, or without a layout in it, nothing is read. */
 void state_prepare(const char *argument);
 
-/* Notes the frames and swap slots at the ends of a call's range. */
-void state_before_call(int call, const struct tables *caller, const struct range *range);
+/* Notes the frames and swap slots at the ends of a call's range. order is that of its hugetlb
+ * pages, or 0. */
+void state_before_call(int call, const struct tables *caller, const struct range *range, int order);
 
 /* Sends the state, if a call has begun since the last time. */
 void state_after_step(void);

@@ -144,7 +144,7 @@ final class KernelSummary {
         if (searches.get(Statistics.STATES) > 0) {
             counts(
                     Topic.STATES,
-                    "%,d read; left out: %,d not at rest, and those with hugetlb or two CPUs",
+                    "%,d read; left out: %,d not at rest, and those with two CPUs",
                     searches.get(Statistics.STATES),
                     searches.get(Statistics.BUSY_STATES));
             new TreeSet<>(StateChecks.CHECKED.keySet())
