@@ -256,8 +256,9 @@ static int read_frame(struct frame *frame, struct folio *folio)
 		                 large ? 1UL << peek(head + L(FOLIO_ORDER), 1) : 1 };
 	frame->flags = has(page, L(PG_TAGGED)) << FRAME_TAGGED |
 	               has(page, L(PG_TAG_LOCK)) << FRAME_TAG_LOCK | !references << FRAME_FREE;
-	/* The hugetlb pool is not the page allocator, and need not clear flags. */
-	if (!references && (worker_busy || hugetlb_order))
+	/* Only the page allocator clears flags. It takes no page of the hugetlb pool, and no
+	 * poisoned one. */
+	if (!references && (worker_busy || hugetlb_order || word(page) & L(POISON_MASK)))
 		frame->flags = 1 << FRAME_FREE;
 	if (!references)
 		return 1;

@@ -26,6 +26,9 @@ public record Layout(Map<String, Long> values) {
     /** Without it, a frame that is freed too early shows only if it is also filled. */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
+    /** A mask of page flags; 0 without {@code CONFIG_MEMORY_FAILURE}. */
+    private static final String POISON = "POISON_MASK";
+
     /** What can be read. Each part needs those before it. */
     public enum Part {
         PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
@@ -90,7 +93,7 @@ public record Layout(Map<String, Long> values) {
     static Stream<String> names() {
         return Stream.concat(
                         Stream.of(Part.values()).flatMap(part -> part.groups.stream()),
-                        Stream.of(CONTEXTS, List.of(ALLOCATOR_HOOK)))
+                        Stream.of(CONTEXTS, List.of(POISON, ALLOCATOR_HOOK)))
                 .flatMap(List::stream);
     }
 
@@ -103,7 +106,7 @@ public record Layout(Map<String, Long> values) {
                 group.forEach(name -> argument.add(Long.toHexString(usable ? values.getOrDefault(name, 0L) : 0)));
             }
         }
-        Stream.concat(CONTEXTS.stream(), Stream.of(ALLOCATOR_HOOK))
+        Stream.concat(CONTEXTS.stream(), Stream.of(POISON, ALLOCATOR_HOOK))
                 .forEach(name -> argument.add(Long.toHexString(values.getOrDefault(name, 0L))));
         return argument.toString();
     }

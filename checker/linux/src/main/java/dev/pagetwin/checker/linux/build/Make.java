@@ -147,7 +147,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 "layout",
                 resource("layout.c"),
                 workspace.source().toString(),
-                steps().resolve("layout").toString());
+                steps().resolve("layout-" + Digest.of(layoutRecipe())).toString());
         String layout = new Subprocess(tools.sandbox()
                         .reading(workspace.source(), workspace.objects(), wrapper())
                         .writing(steps())
