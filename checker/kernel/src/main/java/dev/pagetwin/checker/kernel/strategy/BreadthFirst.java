@@ -46,7 +46,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Makes single calls in saved states. Within a budget it spreads out from the transitions that reach the patch, one
- * dimension or one call at a time. Without one it makes every call in every state, up to a depth.
+ * dimension or one further call at a time. Without one it makes every call in every state, up to a depth.
  */
 public final class BreadthFirst implements Strategy {
     /** How many states a job visits, and how many calls it plans in each: entering one costs as much as a few. */
@@ -63,8 +63,7 @@ public final class BreadthFirst implements Strategy {
         SWEEP,
         /** Makes a transition again, with one dimension of its start state changed. */
         VARY,
-        /** Makes it again after one more call. */
-        PRECEDE,
+
         /** Makes similar calls in its place, repeats it, and makes other calls after it. */
         FOLLOW,
         /** Goes on after a behaviour change, and brings it about in other states, to see whether it does harm. */
@@ -79,7 +78,7 @@ public final class BreadthFirst implements Strategy {
         /** The turns in the check of a patch or a kernel. */
         public static final List<Mechanism> CHECK = Stream.concat(
                         Stream.of(SEED, SEED, VARY, FOLLOW, WIDEN, COMPARE, VARY, PURSUE),
-                        Stream.of(SEED, SWEEP, VARY, PRECEDE, PURSUE, CHECK_LEAKS, VARY, WIDEN))
+                        Stream.of(SEED, SWEEP, VARY, COMPARE, PURSUE, CHECK_LEAKS, VARY, WIDEN))
                 .toList();
 
         /** Those that build an index. It needs the code of each call, and no read-back. */
@@ -170,7 +169,7 @@ public final class BreadthFirst implements Strategy {
                         mechanism,
                         2,
                         one -> vary(one, List.of(one.reach().path(), one.move().type()), STATES / 2));
-            case PRECEDE -> around(mechanism, 1, this::precede);
+
             case FOLLOW -> around(mechanism, 1, this::follow);
             case PURSUE -> around(mechanism, 1, this::pursue);
             case COMPARE ->
@@ -200,7 +199,7 @@ public final class BreadthFirst implements Strategy {
             case COMPARE -> judged && uncompared && Transition.comparable(from.moves());
             case PURSUE -> one.reach().differs() || !one.differences().isEmpty();
             // A patch to an error path needs other states too.
-            case VARY, PRECEDE -> plain || one.ranPatch() && !corpus.hit();
+            case VARY -> plain || one.ranPatch() && !corpus.hit();
             default -> plain;
         };
     }
@@ -279,14 +278,6 @@ public final class BreadthFirst implements Strategy {
         return new State(
                 plainer.start(),
                 plainer.moves().stream().filter(any -> !dice.oneIn(3)).toList());
-    }
-
-    private List<Plan> precede(Transition one) {
-        Alphabet alphabet = alphabet(one.from());
-        List<Move> moves = offered(dice.oneIn(4) ? alphabet.all() : alphabet.builders());
-        return tried.least(List.of(Mechanism.PRECEDE, one.reach().path()), moves, STATES).stream()
-                .map(earlier -> again(one, one.from().then(earlier)))
-                .toList();
     }
 
     /** The same call in another state, at times by the other process, and a few more that may reach the patch there. */
