@@ -706,6 +706,11 @@ static long prepare_call(struct thread *self)
 		return prepare_dma(&self->call);
 	case CALL_DIRECT_READ:
 		return prepare_direct_read(self);
+	case CALL_COREDUMP:
+		self->tracee = spawn(CLONE_VM | CLONE_FILES | SIGCHLD, self->stack, idle, NULL);
+		return status(self->tracee) ?: prepare_coredump(self->tracee);
+	case CALL_HIBERNATE:
+		return prepare_hibernation(&self->call);
 	case CALL_GUEST_LDG:
 	case CALL_GUEST_STG:
 	case CALL_GUEST_STORE:
@@ -733,6 +738,8 @@ static void finish_call(struct thread *self)
 		sys(wait4, self->tracee);
 	}
 	self->tracee = 0;
+	if (self->call.type == CALL_HIBERNATE)
+		finish_hibernation();
 }
 
 static long make_call(struct thread *self)
@@ -844,6 +851,10 @@ static long make_call(struct thread *self)
 		return do_hwpoison(self, address);
 	case CALL_SWAPOFF:
 		return switch_swap(call->swap);
+	case CALL_COREDUMP:
+		return do_coredump(self);
+	case CALL_HIBERNATE:
+		return echo("/sys/power/state", "disk");
 	case CALL_THP:
 		return set_thp(call);
 	case CALL_ZSWAP:

@@ -24,6 +24,8 @@
 
 #include "mte.h"
 
+#include "image.h"
+
 #include "calls.h"
 
 #include "program.h"

@@ -111,10 +111,20 @@ static struct range range_of(const struct call *call)
 	return (struct range){ address_of(call->va), pages * shared->unit };
 }
 
+static int open_injector(const struct thread *self)
+{
+	char path[TEXT_SIZE];
+
+	if (self->call.type != CALL_COREDUMP)
+		return open("/proc/thread-self/fail-nth", O_RDWR);
+	format(path, "/proc/%d/fail-nth", self->tracee);
+	return open(path, O_RDWR);
+}
+
 static void run_call(struct thread *self, long prepared)
 {
 	const struct call *call = &self->call;
-	int injector = call->fail_nth ? open("/proc/thread-self/fail-nth", O_RDWR) : 0;
+	int injector = call->fail_nth ? open_injector(self) : 0;
 	struct result result = { .value = prepared ?: status(injector) };
 	char left = 0;
 

@@ -31,11 +31,15 @@ static const char *const swap_devices[] = {
 	[ARG_SWAP_ZRAM_BACKED] = "zram2", [SPARE_SWAP] = "loop2",
 };
 
+static int has_gigantic_pages;
+
 /* The size of the largest range under test: two PMDs, or two of 2 MB where those are too large. */
 static u64 largest_range(void)
 {
 	u64 pmd = page_size * page_size / sizeof(u64);
 
+	if (has_gigantic_pages)
+		return MAX_HUGE_PAGE;
 	return pmd <= MAX_HUGE_PAGE ? 2 * pmd : 4 << 20;
 }
 
@@ -126,11 +130,21 @@ static void make_loop(const char *name, u64 size)
 	attach_loop(path, fd);
 }
 
-static void make_swap(int device)
+static void write_swap_header(const char *path, u32 pages)
 {
 	static const char magic[] = "SWAPSPACE2";
-	u32 pages = swap_pages(device);
 	u32 header[] = { 1 /* version */, pages - 1, 0 /* bad pages */ };
+	int fd = open(path, O_RDWR);
+
+	sys(pwrite, fd, header, sizeof(header), 1024);
+	sys(pwrite, fd, magic, sizeof(magic) - 1, page_size - (sizeof(magic) - 1));
+	sys(fsync, fd);
+	sys(close, fd);
+}
+
+static void make_swap(int device)
+{
+	u32 pages = swap_pages(device);
 	char path[TEXT_SIZE];
 	int fd;
 
@@ -144,11 +158,7 @@ static void make_swap(int device)
 		format(path, "/sys/block/%s/disksize", swap_devices[device]);
 		echo(path, "%d", (int)(pages * page_size));
 	}
-	fd = open(swap_path(path, device), O_RDWR);
-	sys(pwrite, fd, header, sizeof(header), 1024);
-	sys(pwrite, fd, magic, sizeof(magic) - 1, page_size - (sizeof(magic) - 1));
-	sys(fsync, fd);
-	sys(close, fd);
+	write_swap_header(swap_path(path, device), pages);
 }
 
 static long switch_swap(int device)
@@ -462,12 +472,16 @@ static void mount(const char *device, const char *directory, const char *type)
 /* The host numbers the modules in the order of their dependencies. */
 static void load_modules(void)
 {
-	char path[TEXT_SIZE];
+	long brd_size = read_number("/proc/cmdline", "brd.rd_size=");
+	char path[TEXT_SIZE], parameters[TEXT_SIZE];
+
+	/* Only modprobe reads the command line for a module. The others ignore brd's parameter. */
+	format(parameters, brd_size > 0 ? "rd_size=%d" : "", (int)brd_size);
 
 	for (int i = 0, fd = 0; fd >= 0; i++) {
 		format(path, "/%d.ko", i);
 		fd = open(path, O_RDONLY);
-		sys(finit_module, fd, "");
+		sys(finit_module, fd, parameters);
 		sys(close, fd);
 	}
 }
@@ -576,6 +590,7 @@ static void prepare_system(void)
 	mount("none", DEBUGFS, "debugfs");
 	mount("none", "/cgroup", "cgroup2");
 	mount("none", "/ram", "ramfs");
+	has_gigantic_pages = read_number("/proc/cmdline", "gigantic_pages=") > 0;
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);

@@ -34,12 +34,14 @@ enum {
 	MAX_POINTS = 8192,
 	BOOT_PERIODS = 40,
 	IDLE_BOOT_PERIODS = 6,
+	HIBERNATION_PERIODS = 12,
 	BOOT_PROGRESS_BLOCKS = 200,
 	CONTEXTS = 1024,
 	CONTEXT_FRAMES = 5,
 	POINTS_PER_CONTEXT = 2
 };
 
+#define MSR_TTBR1 0xd5182020
 #define SMC 0xd4000003
 #define PSCI_SYSTEM_RESET 0x84000009
 
@@ -81,6 +83,10 @@ static int monitoring, footprints, fast_paths;
 static const char *lacking;
 /* After a save or a restore, the guest repeats a hypercall that the host has already seen. */
 static int repeating;
+/* Whether the latest call hibernates, and has yet to resume. */
+static int hibernating;
+/* How many more times it may take as long as a stall. */
+static int patience;
 static int profiled_call;
 /* Whether it has yet to be interrupted, and when a CPU was last at an interrupt vector. */
 static int awaits_interrupt;
@@ -173,6 +179,7 @@ static void finish_request(int type, const void *payload, int size)
 	work = 0;
 	begun_call = NO_CALL;
 	state_forget();
+	hibernating = patience = 0;
 	hooks_clear();
 	emit(type, 0, payload, size);
 	fflush(stdout);
@@ -238,6 +245,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			                  calls[0].hugetlb);
 		footprint_emit(begun_call);
 		begun_call = message->index;
+		hibernating = calls[message->index % MAX_CALLS].type == CALL_HIBERNATE;
+		patience = hibernating ? HIBERNATION_PERIODS : 0;
 		hooks_begin_call(begun_call);
 		cost_before = cost;
 		cost_before.instructions = work;
@@ -303,6 +312,15 @@ static void on_firmware_call(unsigned int cpu, void *unused)
 		stop_guest(cpu, MESSAGE_RESET, NULL, 0);
 }
 
+/* A resume begins by switching the kernel's page tables from a low address. After a power cycle
+ * the tags would be gone by then. */
+static void on_switch_of_kernel(unsigned int cpu, void *unused)
+{
+	if (hibernating && !lacking)
+		snapshot_clear_tags();
+	hibernating = 0;
+}
+
 /* A boot may take many times as long as a call, but it keeps reaching new code. */
 static int boot_goes_on(void)
 {
@@ -322,10 +340,13 @@ static void on_stall(unsigned int cpu, void *unused)
 	int depth = unwind(&kernel, stack, 1, MAX_FRAMES);
 
 	stack[0] = read_register(PC);
-	if (!booted && boot_goes_on())
-		counters->instructions = 0;
-	else
+	if (patience) {
+		patience--;
+		work += counters->instructions;
+	} else if (booted || !boot_goes_on()) {
 		stop_guest(cpu, MESSAGE_STALL, stack, depth * sizeof(*stack));
+	}
+	counters->instructions = 0;
 }
 
 static int is_marked(u32 instruction)
@@ -598,6 +619,9 @@ static void on_translate(void *block, void *unused)
 			monitor_instrument(instruction, address + i * sizeof(word), word);
 		else if (monitoring)
 			monitor_instrument_user(instruction, word);
+		if (!record && (word & ~31U) == MSR_TTBR1)
+			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_switch_of_kernel,
+			                                       NO_REGISTERS, NULL);
 		if (word == (record ? SMC : HYPERCALL))
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, record ? on_firmware_call : on_hypercall,

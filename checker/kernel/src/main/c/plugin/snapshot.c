@@ -305,6 +305,20 @@ void snapshot_announce(u64 address)
 	copied_chunk(&regions[TAG_REGION], page)->writable = true;
 }
 
+void snapshot_clear_tags(void)
+{
+	struct region *region = &regions[TAG_REGION];
+	u8 stale[ANNOUNCED_SIZE / BYTES_PER_TAG_BYTE];
+
+	memset(stale, STALE_TAG << 4 | STALE_TAG, sizeof(stale));
+	for (u64 at = 0; at < region->size; at += sizeof(stale)) {
+		if (!memcmp(region->start + at, stale, sizeof(stale)))
+			continue;
+		snapshot_announce(RAM_BASE + at * BYTES_PER_TAG_BYTE);
+		memset(region->start + at, 0, sizeof(stale));
+	}
+}
+
 static void *allocate(u64 size)
 {
 	void *memory = calloc(1, size);

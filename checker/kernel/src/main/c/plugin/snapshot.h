@@ -34,6 +34,9 @@ void snapshot_announce(u64 address);
 /* Gives every granule of RAM this tag. */
 void snapshot_fill_tags(int tag);
 
+/* Clears the tags of each page that has others than STALE_TAG. Only after the first save. */
+void snapshot_clear_tags(void);
+
 /* Saves the state before the instruction whose callback returns to host_pc. That instruction then
  * runs again. The initial state is saved first, and once. */
 void snapshot_save(int cpu, int snapshot, void *host_pc) __attribute__((noreturn));

@@ -70,6 +70,7 @@ public enum Arg {
             "pages process system file each"),
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
+    NO_ROOM("the swap device is too small for the image"),
     PAGES("the size of the test range and of the program's file", 1, 8192),
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
@@ -95,6 +96,8 @@ public enum Arg {
     CPUS("the second thread of a race has its own CPU", 1, 2),
     /** The kernel charges its own memory to cgroups, which is its default. Decided at boot, like {@link #CPUS}. */
     KMEM("kernel memory is charged to the cgroup, and free pages are poisoned"),
+    /** Decided at boot too. */
+    RAM("the guest has room to hibernate, or for gigantic hugetlb pages", "usual large gigantic"),
     /**
      * The program may make calls and races that the specification does not define. Only {@link Compatibility} judges
      * what it reads. The kernel must not crash, stall or leak.

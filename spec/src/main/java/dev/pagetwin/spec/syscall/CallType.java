@@ -13,7 +13,7 @@ public enum CallType {
     /** The settings with which a program starts; not a step. */
     SETUP(
             "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
-                    + " readahead limit slow-io io-errors cpus kmem unchecked handler pool",
+                    + " readahead limit slow-io io-errors cpus kmem ram unchecked handler pool",
             Rule.UNDEFINED,
             CallFlag.ALWAYS_CHECKED),
 
@@ -25,6 +25,7 @@ public enum CallType {
     MEM_READ("mem.read va granule", Reads.MEM_READ, CallFlag.TEARS),
     DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE),
     PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.UNKILLABLE),
+    COREDUMP("coredump va len", Images.COREDUMP, CallFlag.alone()),
     STORE("store va len granule granules data vary", Writes.STORE),
     STG("stg va len granule granules tag vary", Writes.STG),
     VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
@@ -123,6 +124,7 @@ public enum CallType {
     MEMORY_HOG("memory-hog", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),
     ZRAM_WRITEBACK("zram.writeback", Rule.INVISIBLE),
     SWAPOFF("swapoff swap", Rule.INVISIBLE, CallFlag.NOT_REENTRANT),
+    HIBERNATE("hibernate no-room", Images.HIBERNATE, CallFlag.alone()),
     THP("thp order smaller", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     ZSWAP("zswap zswap", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.NOT_REENTRANT),
     TUNE("tune knob", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_KSMD),
@@ -188,7 +190,7 @@ public enum CallType {
 
     /** Whether the call is a memory access, whose result tells when it took effect. */
     public boolean access() {
-        return rule.effect() == Rule.NO_EFFECT && (this == READ || takes(Arg.GRANULE));
+        return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || takes(Arg.GRANULE));
     }
 
     /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** For each rule, an observation that the oracle accepts and one that it rejects. */
 class OracleTest {
     /** Page 0 is anonymous, page 1 maps the file, page 2 is untagged and empty, and page 3 is a hole. */
-    private static final String START = "setup pages=4; mmap mte=yes; store data=5; stg tag=3;"
+    private static final String START = "setup pages=4 ram=large; mmap mte=yes; store data=5; stg tag=3;"
             + "mmap va=1 map=shared mte=yes; store va=1 data=6; stg va=1 tag=4; mmap va=2;";
 
     /** Calls | accepted | rejected | kind. An observation follows a colon; the last call gets the one under test. */
@@ -28,6 +28,10 @@ class OracleTest {
             ldg | tag 3 | tag 0 | LOST_TAGS
             ldg va=2 | tag 0 | tag 3 | WRONG_TAGS
             read | data 5 tag 3 | data 5 | LOST_TAGS
+            coredump | returns 1 data 5 tag 3 | returns 1 data 5 | LOST_TAGS
+            coredump | returns 1 data 5 tag 3 | ERROR | WRONG_FAULT
+            coredump va=2 | ok | returns 1 | WRONG_RESULT
+            coredump fail-nth=1 | ERROR, returns 1, returns 1 tag 3 | returns 1 tag 4 | WRONG_TAGS
             checked-load tag=3 | ok | TAG_CHECK | WRONG_FAULT
             checked-load tag=2 | TAG_CHECK | ok | WRONG_FAULT
             load va=3 | SIGSEGV | ok | WRONG_FAULT
@@ -211,6 +215,8 @@ class OracleTest {
             low=yes pages=32; mmap | low=yes pages=33; mmap
             low=yes; mmap | low=yes; mmap wide=yes
             low=yes pages=2; mmap va=1; pin va=1 | low=yes; mmap; pin
+            ram=large; hibernate | pages=1; hibernate
+            pages=1; mmap; coredump | pages=1; mmap map=droppable; coredump
             origin=31; mmap | origin=30; mmap
             file=disk; mmap | file=disk origin=32; mmap
             file=text unchecked=yes; mmap | file=text; mmap

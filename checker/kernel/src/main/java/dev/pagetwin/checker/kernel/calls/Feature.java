@@ -18,6 +18,8 @@ public final class Feature implements Comparable<Feature> {
     public static final Feature MTE = of("PROT_MTE", "mmap mte=yes", arg(Arg.MTE));
     public static final Feature MTHP = of("mTHP", "setup order=2; mmap", use -> use.order(Arg.ORDER) < 0);
     public static final Feature THP = of("PMD-mapped THP", "setup order=PMD; mmap", use -> use.order(Arg.ORDER) > 0);
+    public static final Feature PMD_HUGETLB =
+            of("PMD hugetlb", "setup hugetlb=PMD; mmap", use -> use.order(Arg.HUGETLB) > 0);
     public static final Feature DEVICE =
             of("device memory (/dev/mem)", "setup unchecked=yes; mmap map=shared device=yes", arg(Arg.DEVICE));
     public static final Feature UFFD_ENDS_WP = of(
@@ -27,6 +29,11 @@ public final class Feature implements Comparable<Feature> {
     public static final Feature ZSWAP = of("zswap", "zswap zswap=yes", arg(Arg.ZSWAP));
     /** Depends on QEMU, and has no probe. */
     public static final Feature TWO_CPUS = of("races on two CPUs", "", arg(Arg.CPUS));
+
+    /** These two need another guest, so a file of the kernel's tells whether it has them. */
+    public static final Feature HIBERNATION = of("hibernation", "", word(Arg.RAM, "large"));
+
+    public static final Feature GIGANTIC = of("hugetlb of contiguous PMDs", "", word(Arg.RAM, "gigantic"));
 
     static final List<Feature> OF_ARGUMENTS = List.of(
             ZRAM,
@@ -42,7 +49,7 @@ public final class Feature implements Comparable<Feature> {
             MTHP,
             THP,
             of("contpte hugetlb", "setup hugetlb=CONT; mmap", use -> use.order(Arg.HUGETLB) < 0),
-            of("PMD hugetlb", "setup hugetlb=PMD; mmap", use -> use.order(Arg.HUGETLB) > 0),
+            PMD_HUGETLB,
             of(
                     "PROT_MTE on hugetlb",
                     "setup hugetlb=CONT; mmap mte=yes",
@@ -73,6 +80,8 @@ public final class Feature implements Comparable<Feature> {
             FAIL_NTH,
             of("I/O errors", "setup io-errors=yes; mmap", arg(Arg.IO_ERRORS)),
             ZSWAP,
+            HIBERNATION,
+            GIGANTIC,
             TWO_CPUS);
 
     /** A call in a program with this setup. */

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Content;
 import dev.pagetwin.spec.syscall.Errno;
 import dev.pagetwin.spec.syscall.Observation;
@@ -83,7 +82,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         }
         add.accept(RESULT, Errno.text(done.seen().result()));
         List<Content.Field> fields = fields(call);
-        int[] granules = call.type() == CallType.READ ? written(program) : new int[] {call.get(Arg.GRANULE)};
+        int[] granules = !call.type().takes(Arg.GRANULE) ? written(program) : new int[] {call.get(Arg.GRANULE)};
         for (Observation.Access page : done.seen().pages()) {
             for (int granule : granules) {
                 add.accept(SIGNAL, SIGNALS.get(page.fault().ordinal()));

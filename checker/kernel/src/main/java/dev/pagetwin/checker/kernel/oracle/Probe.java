@@ -56,8 +56,9 @@ public final class Probe {
     }
 
     private static @Nullable Reason refusal(Capabilities found, Feature feature, Runner runner) {
-        if (feature == Feature.TWO_CPUS) {
-            String why = runner.image().oneCpuBecause();
+        if (feature == Feature.TWO_CPUS || feature == Feature.HIBERNATION || feature == Feature.GIGANTIC) {
+            String why =
+                    feature == Feature.TWO_CPUS ? runner.image().oneCpuBecause() : noSlowPath(found, feature, runner);
             return why == null ? null : Reason.unavailable(why);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
@@ -90,6 +91,21 @@ public final class Probe {
         return !outcome.crashed() && !before.isEmpty() && before.equals(counter(runner, feature.counter()))
                 ? new Reason(feature.counter() + " does not rise", true)
                 : null;
+    }
+
+    private static @Nullable String noSlowPath(Capabilities found, Feature feature, Runner runner) {
+        runner.reset(PLAIN);
+        if (feature == Feature.GIGANTIC) {
+            return found.pmdOrder() + found.contOrder() > Arg.HUGETLB.max()
+                    ? "too large for pagetwin's guest"
+                    : found.has(Feature.PMD_HUGETLB) ? null : "no hugetlb";
+        }
+        if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {
+            return "/sys/power/disk does not offer test_resume";
+        }
+        return !found.has(Feature.BRD)
+                ? "no brd for its image"
+                : runner.vm().slowBecause() == null ? null : "needs snapshots";
     }
 
     /** The line of {@code /proc/vmstat}; empty if there is none. */

@@ -53,6 +53,9 @@ public final class Runner implements AutoCloseable {
     /** The instructions of an average call. */
     private static final int CALL_INSTRUCTIONS = 40_000;
 
+    /** Hibernation is loops that copy memory. QEMU runs those so many times as fast as other code. */
+    private static final int COPY_SPEEDUP = 3;
+
     /** Each takes a QEMU process. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
 
@@ -133,7 +136,9 @@ public final class Runner implements AutoCloseable {
 
     /** The part of a setup that is decided at boot. Programs can follow each other only if it is equal. */
     public static Call bootSettings(Call setup) {
-        return PLAIN.with(Arg.CPUS, setup.get(Arg.CPUS)).with(Arg.KMEM, setup.get(Arg.KMEM));
+        return PLAIN.with(Arg.CPUS, setup.get(Arg.CPUS))
+                .with(Arg.KMEM, setup.get(Arg.KMEM))
+                .with(Arg.RAM, setup.get(Arg.RAM));
     }
 
     /** The VM that ran the last program, in the state that it has left. */
@@ -170,7 +175,7 @@ public final class Runner implements AutoCloseable {
     public Outcome next(Program program, boolean profile) {
         setup = program.setup();
         Trace trace = vm().run(program, profile);
-        cost += cost(trace);
+        cost += cost(trace) / (setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1);
         return judged(program, trace);
     }
 

@@ -18,6 +18,9 @@ public record Budget(long steps, long extended) {
     /** A job starts no further test after so many steps. */
     public static final int JOB = 80;
 
+    /** In steps. Slow paths need another boot, which a shallow failure does not wait for. */
+    public static final int BEFORE_SLOW_PATHS = 10_000;
+
     /** In steps: what taking the VMs and giving them back costs. */
     static final int JOB_OVERHEAD = 3;
 
@@ -33,10 +36,10 @@ public record Budget(long steps, long extended) {
         return of(3 * Math.min(steps, 30_000));
     }
 
-    /** In percent. What one strategy leaves goes to the others. */
+    /** In parts of 100; slow paths come on top, and seldom run. What one strategy leaves goes to the others. */
     static int share(Strategy.Name strategy) {
         return switch (strategy) {
-            case BREADTH_FIRST -> 48;
+            case BREADTH_FIRST, SLOW_PATHS -> 48;
             case RACES -> 20;
             case REPLAY -> 12;
             case FAULT_INJECTION, RANDOM -> 10;

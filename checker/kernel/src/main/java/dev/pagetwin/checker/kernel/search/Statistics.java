@@ -21,7 +21,8 @@ public final class Statistics {
             REPLAYED = "counterexamples",
             INJECTED = "injected failures",
             SCHEDULES = "schedules",
-            CALLS = "calls";
+            CALLS = "calls",
+            SLOW_PROGRAMS = "slow programs";
 
     public static final String CHECKED_FOR_LEAKS = "transitions and schedules checked for leaks",
             CHECKED_FOR_REGRESSIONS = "programs checked for regressions",

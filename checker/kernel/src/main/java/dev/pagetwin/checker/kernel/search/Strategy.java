@@ -12,7 +12,8 @@ public interface Strategy {
         REPLAY("counterexample"),
         FAULT_INJECTION("injected failure"),
         RACES("schedule"),
-        RANDOM("call");
+        RANDOM("call"),
+        SLOW_PATHS("slow program");
 
         private final String unit;
 

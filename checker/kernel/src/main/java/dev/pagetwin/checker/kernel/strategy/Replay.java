@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.replay.Replayer;
 import dev.pagetwin.checker.kernel.search.Job;
 import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.kernel.search.LeakCheck;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Subject;
@@ -77,6 +78,15 @@ public final class Replay implements Strategy {
                 worker.result().branches().addAll(outcome.trace().branches());
                 worker.report(List.of(), outcome, null);
                 worker.count(Statistics.PROMISE + promise.name(), outcome.judged());
+                // No other strategy takes the error paths of a refusal, or looks for what they leak.
+                boolean refused = program.calls().stream().anyMatch(call -> call.type() == CallType.MTE_REFUSAL);
+                if (refused
+                        && !outcome.trace()
+                                .code()
+                                .within(worker.kernels().patch().changed())
+                                .isEmpty()) {
+                    LeakCheck.test(worker, List.of(program));
+                }
             }
         }
     }

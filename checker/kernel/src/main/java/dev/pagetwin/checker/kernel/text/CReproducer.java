@@ -87,6 +87,9 @@ public final class CReproducer {
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
                             + " changes that, the value may be legal: pagetwin replay judges the whole run.");
         }
+        if (value != null && program.calls().stream().anyMatch(call -> call.type() == CallType.HIBERNATE)) {
+            blindSpot = "a resume keeps all tags unless the plugin clears them: use pagetwin replay";
+        }
         if (!cex.finding().earlier().isEmpty()) {
             blindSpot = "the failure needs earlier programs, which only pagetwin replay runs";
         }

@@ -84,7 +84,7 @@ final class Expectations {
 
     private static List<Check> reads(Memory memory, int index, Call call, Content.Field field) {
         Check.Seen seen = field == Content.Field.TAG ? Check.Seen.TAG : Check.Seen.DATA;
-        int count = call.type() == CallType.READ ? Content.GRANULES : 1;
+        int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         IntFunction<Set<Content>> visible = page -> field == Content.Field.TAG
                         && !memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
                 ? Set.of(Content.ZERO)

@@ -153,7 +153,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             int at = ++line;
             Call setup = Program.parse(first).setup();
             if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
-                throw new IllegalArgumentException("found " + setup + ", expected cpus and kmem as in the first setup");
+                throw new IllegalArgumentException(
+                        "found " + setup + ", expected cpus, kmem and ram as in the first setup");
             }
             List<Call> calls = new ArrayList<>();
             while (line < lines.size()

@@ -65,6 +65,9 @@ public final class Protocol {
     /** The guest time that such a program may take. */
     public static final int COMMAND_SECONDS = 300;
 
+    /** The size of the swap device for a hibernation image. */
+    static final int IMAGE_MEGABYTES = 512;
+
     static final int EVENT_FRAMES = 6;
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
@@ -222,6 +225,7 @@ public final class Protocol {
                         "COMMAND_SECONDS = " + COMMAND_SECONDS,
                         "BRANCH_NOT_TAKEN = " + BRANCH_NOT_TAKEN,
                         "BRANCH_TAKEN = " + BRANCH_TAKEN,
+                        "IMAGE_MEGABYTES = " + IMAGE_MEGABYTES,
                         "EVENT_FRAMES = " + EVENT_FRAMES,
                         "RAM_BASE = " + RAM_BASE,
                         "MAX_TOUCHES = " + Footprint.MAX_TOUCHES,

@@ -65,6 +65,14 @@ public record VmConfig(
     /** A larger guest has larger pages. Poisoning its memory at boot, and each of its THPs, would take too long. */
     private static final int MAX_POISONED_MEGABYTES = 288;
 
+    /** By {@link Arg#RAM}, in each node. */
+    private static final List<Integer> MORE_MEGABYTES = List.of(0, 96, 448);
+
+    private static final List<String> RAM_PARAMETERS = List.of(
+            "",
+            "hibernate=nocompress brd.rd_nr=2 brd.rd_size=" + (Protocol.IMAGE_MEGABYTES << 10) + " ",
+            "gigantic_pages=1 ");
+
     private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
@@ -127,8 +135,11 @@ public record VmConfig(
     public VmConfig forSetup(Call setup) {
         // Poisoning free pages makes a THP several times as costly, so the guest that is slower anyway does it.
         String poison = megabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
-        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "") + parameters;
-        return new VmConfig(host, image, initramfs, megabytes, setup.get(Arg.CPUS), all, changedCode, settings, layout);
+        String all = (setup.has(Arg.KMEM) ? CGROUP_MEMORY + " " + poison : "")
+                + RAM_PARAMETERS.get(setup.get(Arg.RAM))
+                + parameters;
+        int size = megabytes + MORE_MEGABYTES.get(setup.get(Arg.RAM));
+        return new VmConfig(host, image, initramfs, size, setup.get(Arg.CPUS), all, changedCode, settings, layout);
     }
 
     @Override

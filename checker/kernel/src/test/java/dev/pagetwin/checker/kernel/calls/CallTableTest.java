@@ -25,7 +25,7 @@ class CallTableTest {
                 .map(CallRow::type)
                 .filter(type -> type != CallType.SETUP
                         && !calls.contains("[CALL_" + type + "] = MADV_")
-                        && !(type.access() ? accesses : makeCall).contains("case CALL_" + type + ":"))
+                        && !(type.access() ? accesses + makeCall : makeCall).contains("case CALL_" + type + ":"))
                 .toList();
     }
 

@@ -90,6 +90,7 @@ class CallEffectsTest {
             setup pages=512 order=9; mmap len=512 | tune knob=thp-zero-page | load | thp_fault_alloc 1
             EIGHT | fork.idle count=200 | | loadavg .* [2-9]\\d\\d
             EIGHT; migrate len=8 node=1 | numa.scan | load | numa_hint_faults [1-9]\\d*
+            setup ram=large; mmap mte=yes; stg tag=3 | hibernate | | microseconds \\d{6,7}
             EIGHT | compact | | compact_migrate_scanned [1-9]\\d*
             EIGHT | shrink-slab | | drop_slab 1
             EIGHT | sleep wait=1000000 | | microseconds \\d{7}
@@ -203,6 +204,21 @@ class CallEffectsTest {
                 .flatMap(promise -> promise.programs().stream())
                 .filter(program -> features(version).lacks(program) == null)
                 .forEach(program -> pass(version, program));
+    }
+
+    /** Linux 7.3 saves the tags of only the first base page of a hugetlb page. After hibernation that shows only if the plugin has cleared them. */
+    @ParameterizedTest
+    @MethodSource("versions")
+    void anImageGivesBackOnlyTheTagsThatItHolds(String version) {
+        for (String image : List.of("coredump", "hibernate; read")) {
+            String calls = "; mmap mte=yes; stg granules=256 tag=3; " + image;
+            Trace small = pass(version, Program.parse("setup ram=large" + calls));
+            assertThat(small.completion(3).seen().result()).isNotNegative();
+            if (version.equals("7.3")) {
+                Outcome huge = runner(version).run(Program.parse("setup ram=large hugetlb=4" + calls));
+                assertThat(huge.failure().text()).contains("granule 16: read tag 0, expected 3");
+            }
+        }
     }
 
     private static Program swappedOut(String version, String state) {

@@ -17,6 +17,7 @@ import dev.pagetwin.checker.kernel.strategy.FaultInjection;
 import dev.pagetwin.checker.kernel.strategy.Races;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.checker.kernel.strategy.Replay;
+import dev.pagetwin.checker.kernel.strategy.SlowPaths;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Bugs;
@@ -157,6 +158,7 @@ public final class FakeSearch implements Scheduler.Listener {
             case FAULT_INJECTION -> new FaultInjection(corpus, List.of(), dice.split());
             case RACES -> new Races(corpus, dice.split());
             case RANDOM -> new RandomPrograms(corpus, starts, dice.split());
+            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), false);
         };
     }
 

@@ -130,7 +130,7 @@ public class StartStatesTest {
         assertThat(CallType.values())
                 .filteredOn(type -> moves.stream().noneMatch(move -> move.type() == type))
                 .filteredOn(type -> !PromiseTest.ONLY_IN_PROMISES.contains(type))
-                .isSubsetOf(CallType.SETUP, CallType.MUNMAP_ALL, CallType.OBSERVE);
+                .isSubsetOf(CallType.SETUP, CallType.MUNMAP_ALL, CallType.OBSERVE, CallType.HIBERNATE);
     }
 
     @Test

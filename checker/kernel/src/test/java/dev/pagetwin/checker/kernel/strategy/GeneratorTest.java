@@ -51,6 +51,8 @@ class GeneratorTest {
     void everyTypeOfCallThatIsNotRareIsReached() {
         Set<CallType> missing = EnumSet.complementOf(EnumSet.of(CallType.SETUP, CallType.SLEEP, CallType.OBSERVE));
         missing.removeAll(PromiseTest.ONLY_IN_PROMISES);
+        // SlowPaths makes it.
+        missing.remove(CallType.HIBERNATE);
         missing.removeIf(type -> CallTable.row(type).has(CallRow.Flag.RARE));
         programs(KERNEL, 2, 5000)
                 .takeWhile(program -> !missing.isEmpty())

@@ -145,8 +145,13 @@ class StrategiesTest {
 
     @Test
     void noStrategyRefersToAnother() throws IOException {
-        List<Class<?>> all =
-                List.of(BreadthFirst.class, Replay.class, FaultInjection.class, Races.class, RandomPrograms.class);
+        List<Class<?>> all = List.of(
+                BreadthFirst.class,
+                Replay.class,
+                FaultInjection.class,
+                Races.class,
+                RandomPrograms.class,
+                SlowPaths.class);
         assertThat(all).hasSameSizeAs(Name.values());
         for (Class<?> strategy : all) {
             for (Class<?> member : strategy.getNestMembers()) {

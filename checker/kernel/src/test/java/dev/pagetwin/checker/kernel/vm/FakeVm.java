@@ -343,6 +343,7 @@ public final class FakeVm implements Vm {
                 switch (path) {
                     case "/proc/kallsyms" -> Long.toHexString(TEXT) + " t zap_one.isra.0\n";
                     case "/proc/sys/kernel/osrelease" -> "0.0.0-fake\n";
+                    case "/sys/power/disk" -> "[shutdown] test_resume\n";
                     case LeakCounter.SLAB_DEBUGGING -> "1\n";
                     default -> counters(path);
                 });

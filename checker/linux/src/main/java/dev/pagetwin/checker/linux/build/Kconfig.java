@@ -35,8 +35,8 @@ public final class Kconfig {
             // Tests warn on purpose, and the rest needs tools that set-up does not fetch.
             + "|KUNIT|COMPILE_TEST|RUST|GCC_PLUGINS|DEBUG_INFO_BTF|MODULE_SIG)");
 
-    /** The guest never gains or loses memory or CPUs, sleeps, or starts a monitor, a module or a 32-bit program. */
-    private static final Pattern UNUSED = Pattern.compile("CONFIG_(MEMORY_HOTPLUG|HOTPLUG_CPU|HIBERNATION|SUSPEND"
+    /** The guest never gains or loses memory, or starts a monitor, a module or a 32-bit program. */
+    private static final Pattern UNUSED = Pattern.compile("CONFIG_(MEMORY_HOTPLUG"
             + "|KEXEC\\w*|CRASH_DUMP|EFI|XEN|DAMON|BPF_SYSCALL|PERF_EVENTS|FTRACE|MODULES|COMPAT|MEMCG_V1)");
 
     /** Nor has it a network, or other devices and file systems than these. */

@@ -56,7 +56,7 @@ public final class KernelOptions {
             paramLabel = "NAME",
             split = ",",
             description =
-                    "Search a kernel only in this way: breadth-first, replay, fault-injection, races or random. Repeatable.")
+                    "Search a kernel only in this way: breadth-first, replay, fault-injection, races, random or slow-paths. Repeatable.")
     private List<String> strategies = new ArrayList<>();
 
     @Mixin

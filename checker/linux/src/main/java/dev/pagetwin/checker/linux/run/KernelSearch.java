@@ -27,6 +27,7 @@ import dev.pagetwin.checker.kernel.strategy.FaultInjection;
 import dev.pagetwin.checker.kernel.strategy.Races;
 import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
 import dev.pagetwin.checker.kernel.strategy.Replay;
+import dev.pagetwin.checker.kernel.strategy.SlowPaths;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.RunContext;
@@ -54,6 +55,7 @@ final class KernelSearch {
      * @param seed that of that index, which the base decides
      * @param features those of the base, given those of the tested kernel
      * @param incomplete whether changed lines that did not run are worth a longer search
+     * @param files those that the patch changes
      */
     record Tree(
             Path cache,
@@ -61,7 +63,8 @@ final class KernelSearch {
             long seed,
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
-            Predicate<BitSet> incomplete) {}
+            Predicate<BitSet> incomplete,
+            List<String> files) {}
 
     /** That of the search that {@code --resume} goes on with. */
     private record Seed(long value) {}
@@ -149,9 +152,12 @@ final class KernelSearch {
                 Name.RACES,
                 new Races(corpus, dice.split()),
                 Name.RANDOM,
-                new RandomPrograms(corpus, starts, dice.split())));
-        // Races and injected failures need calls that are known to reach the patch.
-        boolean needsCalls = chosen.contains(Name.RACES) || chosen.contains(Name.FAULT_INJECTION);
+                new RandomPrograms(corpus, starts, dice.split()),
+                Name.SLOW_PATHS,
+                new SlowPaths(corpus, tree == null ? List.of() : tree.files, chosen.size() < Name.values().length)));
+        // These need calls that are known to reach the patch.
+        boolean needsCalls =
+                Stream.of(Name.RACES, Name.FAULT_INJECTION, Name.SLOW_PATHS).anyMatch(chosen::contains);
         strategies.keySet().removeIf(name -> !chosen.contains(name) && !(needsCalls && name == Name.BREADTH_FIRST));
         Stream.of(Name.values())
                 .filter(name -> !chosen.contains(name))

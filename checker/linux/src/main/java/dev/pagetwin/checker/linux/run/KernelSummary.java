@@ -119,7 +119,7 @@ final class KernelSummary {
         Map<String, Long> calls = searches.group(Statistics.PROMISE);
         for (Promise promise : calls.isEmpty() ? List.<Promise>of() : Promise.ALL) {
             long count = calls.getOrDefault(promise.name(), 0L);
-            String passed = promise.programs().isEmpty() ? "not checked" : Phrases.count(count, "call") + " passed";
+            String passed = promise.rule().isEmpty() ? "not checked" : Phrases.count(count, "call") + " passed";
             detail(Topic.PROMISES, promise.name() + ": " + passed);
         }
     }

@@ -253,8 +253,10 @@ final class LinuxRun implements AutoCloseable {
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete) {
+        List<String> files =
+                series.changes().stream().map(Series.FileChange::path).toList();
         return new KernelSearch.Tree(
-                base.directory(), indexBudget, LinuxKernels.seed(base), features, policy, incomplete);
+                base.directory(), indexBudget, LinuxKernels.seed(base), features, policy, incomplete, files);
     }
 
     KernelReport explore(ExploreRequest how) {
