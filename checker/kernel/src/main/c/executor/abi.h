@@ -259,6 +259,8 @@ enum {
 enum {
 	UFFD_API = 0xaa,
 	UFFD_FEATURE_SIGBUS = 0x80,
+	UFFD_FEATURE_WP_UNPOPULATED = 1 << 13,
+	UFFD_FEATURE_WP_ASYNC = 1 << 15,
 	/* fork, mremap, madvise and munmap. */
 	UFFD_FEATURE_EVENTS = 0x4e,
 	UFFD_EVENT_PAGEFAULT = 0x12,
@@ -270,6 +272,13 @@ enum {
 enum {
 	UFFD_COPY_WP = 2,
 	UFFD_MOVE_ALLOW_SRC_HOLES = 2
+};
+enum {
+	PM_SCAN_WP_MATCHING = 1,
+	PM_SCAN_CHECK_WPASYNC = 2,
+	PAGE_IS_WRITTEN = 2,
+	PAGE_IS_PRESENT = 8,
+	PAGE_IS_SWAPPED = 16
 };
 #define UFFDIO_API 0xc018aa3f
 #define UFFDIO_REGISTER 0xc020aa00
@@ -355,6 +364,16 @@ struct uffd_message {
 	u64 unused;
 };
 
+struct page_region {
+	u64 start, end, categories;
+};
+
+struct page_scan {
+	u64 size, flags, start, end, walk_end;
+	struct page_region *regions;
+	u64 capacity, max_pages, inverted, all_of, any_of, returned;
+};
+
 struct memory_slot {
 	u32 number, flags;
 	u64 guest_address, size, address;
@@ -399,6 +418,7 @@ struct ucontext {
 };
 
 #define PAGEMAP_PRESENT_BIT 63
+#define PAGEMAP_UFFD_WP_BIT 57
 #define KPF_ZERO_PAGE_BIT 24
 #define PAGEMAP_PFN ((1UL << 55) - 1)
 #define MAX_FILE_SIZE (~0UL >> 1)

@@ -611,6 +611,64 @@ static long do_userfaultfd(int uffd, const struct call *call, long address, long
 	}
 }
 
+/* Returns the number of the call's pages that match. */
+static long scan_pages(const struct call *call, struct page_scan scan)
+{
+	struct page_region regions[8];
+	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	long found = status(pagemap), pages = 0;
+
+	scan.size = sizeof(scan);
+	scan.end = address_of(call->va + call->len);
+	scan.regions = regions;
+	scan.capacity = ARRAY_SIZE(regions);
+	scan.all_of = scan.returned = PAGE_IS_WRITTEN;
+	for (scan.start = address_of(call->va); found >= 0; scan.start = regions[found - 1].end) {
+		found = sys(ioctl, pagemap, PAGEMAP_SCAN, &scan);
+		for (int i = 0; i < found; i++)
+			pages += (regions[i].end - regions[i].start) / shared->unit;
+		if (found < ARRAY_SIZE(regions))
+			break;
+	}
+	sys(close, pagemap);
+	return status(found) ?: pages;
+}
+
+static long protect_written(const struct call *call)
+{
+	struct page_scan scan = { .flags = PM_SCAN_WP_MATCHING | PM_SCAN_CHECK_WPASYNC };
+
+	return status(scan_pages(call, scan));
+}
+
+/* A PTE marker counts as swapped. */
+static long scan_protected(const struct call *call)
+{
+	struct page_scan scan = { .inverted = PAGE_IS_WRITTEN,
+		                  .any_of = PAGE_IS_PRESENT | PAGE_IS_SWAPPED };
+
+	return scan_pages(call, scan);
+}
+
+static __attribute__((noinline)) long read_protected(const struct call *call)
+{
+	u64 entries[256];
+	int pagemap = open("/proc/self/pagemap", O_RDONLY);
+	int batch = shared->setup.hugetlb ? 1 : ARRAY_SIZE(entries);
+	long size = status(pagemap), pages = 0;
+
+	for (int done = 0; done < call->len && size >= 0; done += batch) {
+		int count = call->len - done < batch ? call->len - done : batch;
+
+		size = sys(pread, pagemap, entries, count * sizeof(*entries),
+		           address_of(call->va + done) / page_size * sizeof(*entries));
+		for (int i = 0; i < size / (long)sizeof(*entries); i++)
+			pages += entries[i] >> PAGEMAP_UFFD_WP_BIT & 1;
+	}
+	sys(close, pagemap);
+	return status(size) ?: pages;
+}
+
 static long resolve_fault(int uffd, int handler, const struct uffd_message *fault, u64 address)
 {
 	int wp = fault->detail & UFFD_WP;
@@ -660,8 +718,10 @@ static void run_handler(void *argument)
 
 static long open_userfaultfd(struct process *process)
 {
-	u64 api[] = { UFFD_API, shared->setup.handler ? UFFD_FEATURE_EVENTS : UFFD_FEATURE_SIGBUS,
-		      0 };
+	static const int tracking[] = { [ARG_TRACKING_UNPOPULATED] = UFFD_FEATURE_WP_UNPOPULATED,
+		                        [ARG_TRACKING_ASYNC] = UFFD_FEATURE_WP_ASYNC };
+	int faults = shared->setup.handler ? UFFD_FEATURE_EVENTS : UFFD_FEATURE_SIGBUS;
+	u64 api[] = { UFFD_API, faults | tracking[shared->setup.tracking], 0 };
 	long uffd = sys(userfaultfd, 0);
 	long result = status(uffd) ?: sys(ioctl, uffd, UFFDIO_API, api);
 
@@ -808,6 +868,10 @@ static long make_call(struct thread *self)
 		return sys(ftruncate, shared->file, position + shared->unit);
 	case CALL_FILE_SEAL:
 		return sys(fcntl, shared->file, F_ADD_SEALS, F_SEAL_WRITE);
+	case CALL_UFFD_SCAN:
+		return protect_written(call);
+	case CALL_UFFD_PROTECTED:
+		return call->scan ? scan_protected(call) : read_protected(call);
 	case CALL_UFFD_CLOSE:
 		return close_userfaultfd(own);
 	case CALL_UFFD_REGISTER:

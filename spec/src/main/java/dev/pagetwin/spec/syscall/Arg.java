@@ -32,6 +32,7 @@ public enum Arg {
     /** The registration ends the mode for write protection, which some kernels refuse. */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
+    SCAN("uses PAGEMAP_SCAN in place of read()"),
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
     ENABLE("PR_TAGGED_ADDR_ENABLE"),
     CHECKS("the tag check modes that the thread asks for", "none sync async both"),
@@ -104,6 +105,7 @@ public enum Arg {
      */
     UNCHECKED("reads are judged only against the base; crashes and leaks count"),
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
+    TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
     /** Any call: its n-th allocation fails. A call that fails by this is repeated without, and must then complete. */
     FAIL_NTH("the n-th allocation in the call fails", 0, 1000),

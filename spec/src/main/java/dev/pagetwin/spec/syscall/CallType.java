@@ -13,7 +13,7 @@ public enum CallType {
     /** The settings with which a program starts; not a step. */
     SETUP(
             "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
-                    + " readahead limit slow-io io-errors cpus kmem ram unchecked handler pool",
+                    + " readahead limit slow-io io-errors cpus kmem ram unchecked handler tracking pool",
             Rule.UNDEFINED,
             CallFlag.ALWAYS_CHECKED),
 
@@ -79,7 +79,9 @@ public enum CallType {
 
     UFFD_REGISTER("uffd.register va len mode ends-wp", Userfaultfd.REGISTER),
     UFFD_UNREGISTER("uffd.unregister va len", Userfaultfd.UNREGISTER),
-    UFFD_PROTECT("uffd.protect va len wp", Userfaultfd.PROTECT),
+    UFFD_PROTECT("uffd.protect va len wp", WriteProtection.PROTECT),
+    UFFD_SCAN("uffd.scan va len", WriteProtection.SCAN),
+    UFFD_PROTECTED("uffd.protected va len scan", WriteProtection.COUNT, CallFlag.NO_RACE),
     UFFD_COPY("uffd.copy va len wp", Userfaultfd.COPY, CallFlag.FILLS),
     UFFD_ZERO("uffd.zero va len", Userfaultfd.ZERO, CallFlag.FILLS),
     UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),

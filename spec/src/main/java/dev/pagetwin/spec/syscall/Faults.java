@@ -32,7 +32,9 @@ final class Faults {
         Vma vma = page.vma();
         return vma.has(Flag.UFFD_MINOR)
                 || vma.has(Flag.UFFD_MISSING) && mayBeMissing(memory, page)
-                || access == Flag.WRITE && Sets.any(page.values(), Value::writeProtected);
+                || access == Flag.WRITE
+                        && !WriteProtection.async(memory)
+                        && Sets.any(page.values(), Value::writeProtected);
     }
 
     /** Whether a page of zeros exists is the kernel's choice; any other page must exist. */

@@ -72,7 +72,7 @@ public record Oracle(List<Memory> states) {
                     throw violation.inCall(index);
                 }
             }
-            memory = Step.effect(memory, call);
+            memory = WriteProtection.afterWriteFaults(Step.effect(memory, call), call);
         }
         return memory;
     }

@@ -18,11 +18,6 @@ final class Userfaultfd {
     static final Rule UNREGISTER =
             Rule.changing(Rule.ALWAYS, Rule.eachPage(Page::unregistered)).limitedTo(REGISTERED);
 
-    /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). */
-    static final Rule PROTECT = Rule.changing(
-            Rule.every(vma -> vma.has(Flag.UFFD_WP)),
-            (memory, call) -> memory.update(call.range(), page -> protect(page, call.has(Arg.WP))));
-
     /** {@code UFFDIO_COPY}: new pages with the source's data and tags 0 ({@code mfill_atomic}). */
     static final Rule COPY = Rule.observing(
             (memory, call) ->
@@ -79,14 +74,6 @@ final class Userfaultfd {
                         .with(Flag.UFFD_MISSING, mode.contains("missing"))
                         .with(Flag.UFFD_WP, mode.contains("wp"))
                         .with(Flag.UFFD_MINOR, mode.contains("minor")));
-    }
-
-    /** An empty PTE in anonymous memory cannot be write-protected. */
-    private static Page protect(Page page, boolean on) {
-        Page changed = page.or(page.now()).map(value -> value.protect(on));
-        boolean mayBeEmpty =
-                page.vma().anonymous() && Sets.any(page.values(), value -> Content.ZERO.equals(value.anon()));
-        return mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
     private static Memory fill(Memory memory, Call call, int i, Content content) throws Violation {

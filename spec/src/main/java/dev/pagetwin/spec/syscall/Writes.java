@@ -35,7 +35,7 @@ final class Writes {
         for (int i = 0; i < call.len(); i++) {
             Range at = call.range().page(i);
             if (Faults.succeeded(memory, call, i, Flag.WRITE, seen)) {
-                Set<Value> writable = Sets.filter(memory.page(at).now(), value -> !value.writeProtected());
+                Set<Value> writable = WriteProtection.writable(memory, memory.page(at));
                 if (writable.isEmpty()) {
                     throw Violation.fault(call, i, Fault.NONE, Fault.SIGBUS);
                 }

@@ -22,7 +22,8 @@ class OracleTest {
             + "mmap va=1 map=shared mte=yes; store va=1 data=6; stg va=1 tag=4; mmap va=2;";
 
     /** Calls | accepted | rejected | kind. An observation follows a colon; the last call gets the one under test. */
-    private static final String RULES = """
+    private static final String RULES =
+            """
             load | data 5 | data 0 | LOST_DATA
             load granule=1 | data 0 | data 5 | WRONG_DATA
             ldg | tag 3 | tag 0 | LOST_TAGS
@@ -137,7 +138,7 @@ class OracleTest {
             mmap map=private; store data=7; truncate; load | data 0 | data 7 | WRONG_DATA
             file.write data=7; read va=1 | data 7 tag 4 | data 7 | LOST_TAGS
             file.splice | data 6 | data 0 | LOST_DATA
-            file.udmabuf | data 6, ERROR | data 0 | LOST_DATA
+            [sealed=yes] file.udmabuf | data 6, ERROR | data 0 | LOST_DATA
             file.write | ok | ERROR | WRONG_FAULT
             uffd.register va=2; load va=2 | SIGBUS, ok | SIGSEGV | WRONG_FAULT
             uffd.register; load | data 5 | SIGBUS | WRONG_FAULT
@@ -148,6 +149,18 @@ class OracleTest {
             uffd.register mode=wp; uffd.protect wp=yes; uffd.register mode=wp; store | SIGBUS | ok | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; uffd.register ends-wp=yes; uffd.register mode=wp; store | ok, SIGBUS | SIGSEGV | WRONG_FAULT
             uffd.register mode=wp; uffd.protect wp=yes; uffd.unregister; uffd.register mode=wp; store | ok | SIGBUS | WRONG_FAULT
+            PROTECT; store va=2 | ok, SIGBUS | SIGSEGV | WRONG_FAULT
+            PROTECT; uffd.protected len=3 | returns 2, returns 3 | returns 1 | WRONG_RESULT
+            PROTECT; uffd.protected len=3: returns 3; uffd.protect va=2 wp=yes; split va=2; store va=2 | SIGBUS | ok | WRONG_FAULT
+            PROTECT; uffd.protected len=3: returns 2; store va=2 | ok | SIGBUS | WRONG_FAULT
+            PROTECT; madvise.populate-write; uffd.protected | returns 1 | ok | WRONG_RESULT
+            [tracking=unpopulated] PROTECT; store va=2 | SIGBUS | ok | WRONG_FAULT
+            [tracking=async] PROTECT; store | ok | SIGBUS | WRONG_FAULT
+            [tracking=async] PROTECT; stg; store va=1; uffd.protected len=3 | returns 1 | returns 2 | WRONG_RESULT
+            [tracking=async] PROTECT; load va=2; mprotect; uffd.protected len=3 | returns 3 | returns 2 | WRONG_RESULT
+            [tracking=async] PROTECT; madvise.populate-write; uffd.protected len=3 | returns 2, returns 3 | returns 1 | WRONG_RESULT
+            [tracking=async] PROTECT; madvise.dontneed; uffd.protected | ok | returns 1 | WRONG_RESULT
+            [tracking=async] PROTECT; store data=7; uffd.scan; uffd.protected | returns 1 | ok | WRONG_RESULT
             uffd.register va=2; uffd.copy va=2: returns 1; load va=2 | data 200 | data 0 | LOST_DATA
             uffd.register va=2; uffd.zero va=2 | returns 1 | returns 2 | WRONG_RESULT
             uffd.register; uffd.zero | returns -17 | returns 1 | WRONG_RESULT
@@ -160,7 +173,7 @@ class OracleTest {
             fork child=B race=1; stg tag=7; ldg mm=B | tag 3, tag 7 | tag 0 | LOST_TAGS
             mremap to=3 race=1; store data=7; load va=3 | data 7 | data 5 | WRONG_DATA
             mremap to=3 race=1; store data=7: SIGSEGV; load va=3 | data 5 | data 7 | WRONG_DATA
-            """;
+            """.replace("PROTECT", "uffd.register len=3 mode=wp; uffd.protect len=3 wp=yes");
 
     private static final String UNCHECKED = START.replace("setup", "setup unchecked=yes");
 
@@ -192,11 +205,10 @@ class OracleTest {
     @ParameterizedTest
     @MethodSource("rules")
     void acceptsAndRejects(String calls, String accepted, String rejected, Violation.Kind kind) throws Violation {
-        String start = calls.contains("udmabuf") ? START.replace("setup", "setup sealed=yes") : START;
         for (String seen : accepted.split(", ")) {
-            judge(start + calls + ": " + seen);
+            judge(started(calls) + ": " + seen);
         }
-        assertThatThrownBy(() -> judge(start + calls + ": " + rejected))
+        assertThatThrownBy(() -> judge(started(calls) + ": " + rejected))
                 .isInstanceOfSatisfying(
                         Violation.class, e -> assertThat(e.mismatch().kind()).isEqualTo(kind));
     }
@@ -310,8 +322,13 @@ class OracleTest {
         judge("setup unchecked=yes " + setting + "; mmap");
     }
 
+    /** The calls may begin with settings in brackets. */
+    private static String started(String calls) {
+        return calls.replaceFirst("^(?:\\[(.*)])?", START.replace("setup", "setup $1"));
+    }
+
     private static Stream<CallType> types(String calls) {
-        return program(START + calls).calls().stream().map(Call::type);
+        return program(started(calls)).calls().stream().map(Call::type);
     }
 
     private static Program program(String text) {

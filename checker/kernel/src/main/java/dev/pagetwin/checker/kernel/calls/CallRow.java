@@ -70,6 +70,8 @@ public record CallRow(
         HUGETLB,
         SEALED,
         HANDLER,
+        /** Write protection is asynchronous. */
+        ASYNC,
         POOL,
         DISK,
         /** Its zram has a backing device. */
@@ -93,6 +95,7 @@ public record CallRow(
                 case HUGETLB -> setup.has(Arg.HUGETLB);
                 case SEALED -> setup.has(Arg.SEALED);
                 case HANDLER -> setup.has(Arg.HANDLER);
+                case ASYNC -> setup.is(Arg.TRACKING, "async");
                 case POOL -> setup.has(Arg.POOL);
                 case DISK -> setup.has(Arg.FILE);
                 case BACKED -> setup.is(Arg.SWAP, "zram-backed");

@@ -71,6 +71,10 @@ public final class Feature implements Comparable<Feature> {
             of("userfaultfd MINOR", "mmap map=shared; uffd.register mode=minor", word(Arg.MODE, "minor")),
             UFFD_ENDS_WP,
             of(
+                    "asynchronous userfaultfd WP",
+                    "setup tracking=async; mmap; uffd.register mode=wp; uffd.scan",
+                    arg(Arg.TRACKING).or(arg(Arg.SCAN))),
+            of(
                     "THP for read-only files",
                     "setup pages=HUGE order=PMD file=text unchecked=yes;"
                             + " mmap len=HUGE map=private prot=ro populate=yes; collapse len=HUGE",

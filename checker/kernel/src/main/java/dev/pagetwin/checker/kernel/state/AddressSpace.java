@@ -319,9 +319,15 @@ public final class AddressSpace {
             }
             reading.add(on(Call.of(CallType.READ), page));
         }
-        // Only a store shows whether userfaultfd protects a page.
+        // A store shows whether userfaultfd protects a page. In asynchronous mode only pagemap does.
         if (made(CallType.UFFD_REGISTER)) {
+            List<Call> counts = windows.stream()
+                    .map(window -> on(Call.of(CallType.UFFD_PROTECTED), window))
+                    .filter(count -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(count))
+                    .toList();
+            reading.addAll(counts);
             pages.forEach(page -> reading.add(on(Call.of(CallType.STORE), page).with(Arg.DATA, 41)));
+            counts.forEach(count -> reading.add(count.with(Arg.SCAN, true)));
         }
         return reading;
     }

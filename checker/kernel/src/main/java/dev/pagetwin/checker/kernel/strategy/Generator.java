@@ -103,6 +103,9 @@ final class Generator {
             add(on(CallType.GUEST_LDG, range));
         }
         add(on(CallType.READ, range));
+        if (memory.setup().has(Arg.TRACKING)) {
+            add(on(CallType.UFFD_PROTECTED, range));
+        }
     }
 
     /** A program that goes on from another with about so many calls, and then reads its pages back. */
@@ -214,7 +217,7 @@ final class Generator {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON ->
                 userfault(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
             case UFFD_CONTINUE -> userfault(call, call.range(), "minor");
-            case UFFD_PROTECT -> {
+            case UFFD_PROTECT, UFFD_SCAN -> {
                 if (!vma.has(Vma.Flag.UFFD_WP) || !add(call)) {
                     add(on(CallType.UFFD_REGISTER, dice.oneIn(3) ? sameVma(call) : call.range())
                             .with(Arg.MODE, "wp"));

@@ -62,6 +62,7 @@ public record Signature(String title, SortedSet<String> traits) {
                     case PROT, FILE, IO -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
                     case UNCHECKED,
                             HANDLER,
+                            TRACKING,
                             POOL,
                             WIDE,
                             LOW,

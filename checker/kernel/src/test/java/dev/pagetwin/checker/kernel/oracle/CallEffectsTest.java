@@ -49,6 +49,7 @@ class CallEffectsTest {
             6.1          | udmabuf
             6.1          | MAP_DROPPABLE
             6.1          | userfaultfd WP
+            6.1          | asynchronous userfaultfd WP
             6.1          | KVM guests with tags
             6.1          | UFFDIO_MOVE
             6.1          | UFFDIO_POISON

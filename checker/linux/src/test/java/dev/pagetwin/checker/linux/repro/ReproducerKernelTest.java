@@ -60,6 +60,7 @@ class ReproducerKernelTest {
             setup pages=4 unchecked=yes; mmap len=4; uffd.register len=4 mode=missing+wp; load; uffd.copy wp=yes; uffd.protect; \
             uffd.move to=1; uffd.poison va=2; uffd.continue va=3; uffd.unregister; uffd.close; load va=1 | LOST_DATA 0 0 0 200 | | 0
             setup pages=2; mmap len=2; uffd.register len=2; uffd.zero len=2 | WRONG_RESULT 0 0 2 1 | | 1
+            setup pages=3 tracking=async; mmap len=3; uffd.register len=3 mode=wp; uffd.protect len=3 wp=yes; store; uffd.protected len=3 | WRONG_RESULT 0 0 3 2 | | 0
             setup pages=2 hugetlb=4; mmap len=2; vm.write va=1 granule=255 data=4; read len=2 | LOST_DATA 1 255 0 4 | --configure | 0
             setup pages=2 unchecked=yes mglru=yes readahead=none; mmap len=2; madvise.guard-install; madvise.guard-remove; \
             madvise.free; madvise.dontneed; madvise.dontfork; madvise.dofork; madvise.wipeonfork; madvise.keeponfork; \
