@@ -379,6 +379,12 @@ struct memory_slot {
 	u64 guest_address, size, address;
 };
 
+struct tag_copy {
+	u64 guest_address, size;
+	u8 *tags;
+	u64 flags, reserved[2];
+};
+
 /* struct kvm_run after an access to a device. */
 struct guest_exit {
 	u64 unused;

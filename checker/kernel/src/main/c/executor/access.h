@@ -217,16 +217,17 @@ static int access_by_kernel(struct thread *self, u64 address)
 
 static u8 *buffered_tag(int page, int granule)
 {
-	return shared->buffers[0] + (page * page_size + granule_offset(granule)) / GRANULE_SIZE;
+	return (u8 *)shared->buffers +
+	       (page * shared->unit + granule_offset(granule)) / GRANULE_SIZE;
 }
 
 /* The kernel has to align the address. Returns where the copy has ended, in granules. */
 static u64 request_tags(const struct thread *self, u64 address)
 {
 	const struct call *call = &self->call;
-	int writes = call->type == CALL_PTRACE_POKE_RANGE;
+	int writes = call->type == CALL_PTRACE_POKE_RANGE || call->type == CALL_GUEST_POKE_RANGE;
 	u64 first = granule_offset(call->granule) / GRANULE_SIZE;
-	u64 end = call->len * page_size / GRANULE_SIZE;
+	u64 end = call->len * shared->unit / GRANULE_SIZE;
 	struct iovec tags = { (u64)buffered_tag(0, call->granule), end - first };
 
 	memset(buffered_tag(0, 0), writes ? 0 : STALE_TAG, end);
@@ -234,8 +235,11 @@ static u64 request_tags(const struct thread *self, u64 address)
 		for (int g = 0; g < GRANULES; g++)
 			*buffered_tag(page, g) = (call->tag + varied(call, page, g)) % TAGS;
 	}
-	if (sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS, self->tracee,
-	        address + call->granule % GRANULE_SIZE, &tags))
+	if (call->type == CALL_GUEST_PEEK_RANGE || call->type == CALL_GUEST_POKE_RANGE)
+		tags.length =
+			copy_guest_tags(self->process->own.guest.vm, call, (u8 *)tags.base, writes);
+	else if (sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS, self->tracee,
+	             address + call->granule % GRANULE_SIZE, &tags))
 		return 0;
 	return first + tags.length <= end ? first + tags.length : 0;
 }
@@ -247,7 +251,7 @@ static __attribute__((noinline)) int access_tag_range(struct thread *self, u64 a
 		self->copied = request_tags(self, address);
 	for (int g = 0; g < GRANULES; g++)
 		self->message.access.tags[g] = *buffered_tag(page, g);
-	return self->copied >= (page + 1) * page_size / GRANULE_SIZE;
+	return self->copied >= (page + 1) * shared->unit / GRANULE_SIZE;
 }
 
 static __attribute__((noinline)) int access_page(struct thread *self, int page)
@@ -284,6 +288,8 @@ static __attribute__((noinline)) int access_page(struct thread *self, int page)
 		return FAULT_NONE;
 	case CALL_PTRACE_PEEK_RANGE:
 	case CALL_PTRACE_POKE_RANGE:
+	case CALL_GUEST_PEEK_RANGE:
+	case CALL_GUEST_POKE_RANGE:
 		return access_tag_range(self, address, page) ? FAULT_NONE : FAULT_ERROR;
 	case CALL_GUEST_LDG:
 	case CALL_GUEST_STG:

@@ -776,7 +776,11 @@ static long prepare_call(struct thread *self)
 	case CALL_GUEST_STORE:
 	case CALL_GUEST_PEEK:
 	case CALL_GUEST_POKE:
+	case CALL_GUEST_PEEK_RANGE:
+	case CALL_GUEST_POKE_RANGE:
 		return prepare_guest(self->process, self->call.log);
+	case CALL_GUEST_REFUSAL:
+		return prepare_guest(self->process, self->call.flaw == ARG_FLAW_LOGGING);
 	case CALL_PTRACE_PEEK:
 	case CALL_PTRACE_POKE:
 	case CALL_PTRACE_PEEK_RANGE:
@@ -887,6 +891,8 @@ static long make_call(struct thread *self)
 	case CALL_MTE_ACCESS:
 	case CALL_MTE_POINTER:
 		return do_thread_call(call);
+	case CALL_GUEST_REFUSAL:
+		return do_guest_refusal(own->guest.vm, call->flaw);
 	case CALL_MTE_REFUSAL:
 		return do_refusal(self);
 	case CALL_PROCESS_MADVISE:

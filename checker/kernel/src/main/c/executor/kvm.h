@@ -13,7 +13,8 @@ enum {
 };
 enum {
 	FIRMWARE_SLOT,
-	MEMORY_SLOT
+	MEMORY_SLOT,
+	REFUSED_SLOT
 };
 
 struct mailbox {
@@ -74,6 +75,13 @@ static void write_firmware(void)
 	table[1] = GUEST_DEVICE | 0x405 | 3UL << 53 /* never executed */;
 }
 
+static long enable_tags(int vm)
+{
+	u32 request[26] = { KVM_CAP_ARM_MTE };
+
+	return sys(ioctl, vm, KVM_ENABLE_CAP, request);
+}
+
 static long create_guest(struct guest *guest)
 {
 	u64 registers[][2] = {
@@ -84,12 +92,12 @@ static long create_guest(struct guest *guest)
 		{ KVM_REG_X4, guest->mailbox },
 	};
 	struct memory_slot slot = { FIRMWARE_SLOT, 0, 0, FIRMWARE_SIZE, (u64)shared->firmware };
-	u32 tags[26] = { KVM_CAP_ARM_MTE }, cpu[8] = { KVM_ARM_TARGET_GENERIC_V8 };
+	u32 cpu[8] = { KVM_ARM_TARGET_GENERIC_V8 };
 	long result;
 
 	guest->logging = -1;
 	guest->vm = status(kvm_fd) ?: sys(ioctl, kvm_fd, KVM_CREATE_VM);
-	result = status(guest->vm) ?: sys(ioctl, guest->vm, KVM_ENABLE_CAP, tags);
+	result = status(guest->vm) ?: enable_tags(guest->vm);
 	guest->vcpu = result ?: sys(ioctl, guest->vm, KVM_CREATE_VCPU);
 	result = status(guest->vcpu) ?: sys(ioctl, guest->vcpu, KVM_ARM_VCPU_INIT, cpu);
 	for (int i = 0; i < ARRAY_SIZE(registers); i++)
@@ -127,7 +135,8 @@ static int run_guest(struct guest *guest, const u8 *entry, u64 address, struct g
 /* Reading the log clears it, and write-protects the pages again. */
 static int is_logged(struct guest *guest, u64 address)
 {
-	u64 dirty[shared->setup.pages / 64 + 1], request[] = { MEMORY_SLOT, (u64)dirty };
+	u64 dirty[(shared->setup.pages << shared->setup.hugetlb) / 64 + 1];
+	u64 request[] = { MEMORY_SLOT, (u64)dirty };
 	u64 page = (address - shared->base) / page_size;
 
 	return !sys(ioctl, guest->vm, KVM_GET_DIRTY_LOG, request) &&
@@ -138,18 +147,103 @@ static int is_logged(struct guest *guest, u64 address)
 static int copy_tag(struct guest *guest, u64 address, u8 *tag, int writes)
 {
 	u8 tags[page_size / GRANULE_SIZE], *own = &tags[address % page_size / GRANULE_SIZE];
-	u64 request[6] = { guest_address(address & -page_size), page_size, (u64)tags,
-		           KVM_ARM_TAGS_FROM_GUEST };
+	struct tag_copy request = {
+		guest_address(address & -page_size), page_size, tags, KVM_ARM_TAGS_FROM_GUEST, {}
+	};
 
-	if (sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, request) != (long)page_size)
+	if (sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request) != (long)page_size)
 		return 0;
 	if (!writes) {
 		*tag = *own;
 		return 1;
 	}
 	*own = *tag;
-	request[3] = KVM_ARM_TAGS_TO_GUEST;
-	return sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, request) == (long)page_size;
+	request.flags = KVM_ARM_TAGS_TO_GUEST;
+	return sys(ioctl, guest->vm, KVM_ARM_MTE_COPY_TAGS, &request) == (long)page_size;
+}
+
+/* The buffer has only its first tags, and then a hole. */
+static long copy_with_cut_buffer(int vm, struct tag_copy request, u64 kept)
+{
+	u64 size = (kept + page_size) & -page_size;
+	long result = sys(mmap, HELPER_PAGES, size, PROT_READ | PROT_WRITE,
+	                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1);
+	u8 *tags = request.tags;
+
+	if (result < 0)
+		return result;
+	request.tags = memcpy((u8 *)result + size - kept, tags, kept);
+	result = sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, &request);
+	memcpy(tags, request.tags, kept);
+	sys(munmap, HELPER_PAGES, size);
+	return result;
+}
+
+/* Returns the number of tags copied. */
+static u64 copy_guest_tags(int vm, const struct call *call, u8 *tags, int writes)
+{
+	struct tag_copy request = { guest_address(address_of(call->va)),
+		                    call->len * shared->unit,
+		                    tags,
+		                    writes ? KVM_ARM_TAGS_TO_GUEST : KVM_ARM_TAGS_FROM_GUEST,
+		                    {} };
+	u64 kept = (request.size - shared->unit) / GRANULE_SIZE;
+	long result = call->cut ? copy_with_cut_buffer(vm, request, kept)
+	                        : sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, &request);
+
+	return result < 0 ? 0 : result / GRANULE_SIZE;
+}
+
+static long refuse_without_tags(struct tag_copy *request, int enables_late)
+{
+	int vm = sys(ioctl, kvm_fd, KVM_CREATE_VM), vcpu = sys(ioctl, vm, KVM_CREATE_VCPU);
+	long result =
+		enables_late ? enable_tags(vm) : sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, request);
+
+	sys(close, vcpu);
+	sys(close, vm);
+	return result;
+}
+
+/* Without its flaw, the request would copy the tags of the firmware's first page. */
+static __attribute__((noinline)) long do_guest_refusal(int vm, int flaw)
+{
+	struct memory_slot on_ramfs = { REFUSED_SLOT, 0, FIRMWARE_SIZE, page_size, (u64)source };
+	struct tag_copy request = { 0, page_size, shared->buffers[0], KVM_ARM_TAGS_FROM_GUEST, {} };
+
+	if (flaw == ARG_FLAW_POKE_BUFFER || flaw == ARG_FLAW_LOGGING)
+		request.flags = KVM_ARM_TAGS_TO_GUEST;
+	switch (flaw) {
+	case ARG_FLAW_FLAGS:
+		request.flags |= 1UL << 63;
+		break;
+	case ARG_FLAW_RESERVED_0:
+	case ARG_FLAW_RESERVED_1:
+		request.reserved[flaw - ARG_FLAW_RESERVED_0] = 1;
+		break;
+	case ARG_FLAW_ADDRESS:
+		request.guest_address += GRANULE_SIZE;
+		break;
+	case ARG_FLAW_LENGTH:
+		request.size += GRANULE_SIZE;
+		break;
+	case ARG_FLAW_TOO_LONG:
+		request.size = 1UL << 31;
+		break;
+	case ARG_FLAW_NO_SLOT:
+		request.guest_address = GUEST_DEVICE;
+		break;
+	case ARG_FLAW_PEEK_BUFFER:
+	case ARG_FLAW_POKE_BUFFER:
+		request.tags = (u8 *)HELPER_PAGES;
+		break;
+	case ARG_FLAW_NO_MTE:
+	case ARG_FLAW_LATE_MTE:
+		return refuse_without_tags(&request, flaw == ARG_FLAW_LATE_MTE);
+	case ARG_FLAW_FILE_SLOT:
+		return sys(ioctl, vm, KVM_SET_USER_MEMORY_REGION, &on_ramfs);
+	}
+	return sys(ioctl, vm, KVM_ARM_MTE_COPY_TAGS, &request);
 }
 
 /* Returns whether the access succeeded. A write that the dirty log lacks has failed. */

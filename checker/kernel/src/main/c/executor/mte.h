@@ -5,8 +5,6 @@
  * without the shared mapping after execve().
  */
 
-/* Two pages, between the shared mapping and any range under test. */
-#define HELPER_PAGES 0x10000000UL
 #define HELPER_NAME "mte-helper"
 #define TAGGED_ADDR_DISABLED "/proc/sys/abi/tagged_addr_disabled"
 #define EFFECT(name) (1 << EFFECT_##name)

@@ -15,6 +15,8 @@ enum {
 };
 
 #define SHARED_ADDRESS 0x500000UL
+/* For mappings that last for one call. It lies apart from any range under test. */
+#define HELPER_PAGES 0x10000000UL
 #define BOUNDARY (1UL << 32)
 /* What a wide mapping adds, and where mremap.far takes it. */
 #define WIDE_SIZE (1UL << 32)

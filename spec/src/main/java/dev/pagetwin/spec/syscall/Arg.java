@@ -34,6 +34,11 @@ public enum Arg {
     WP("write-protects"),
     SCAN("uses PAGEMAP_SCAN in place of read()"),
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
+    CUT("the buffer ends before the tags of the last page"),
+    FLAW(
+            "what is wrong, by default the flags of KVM_ARM_MTE_COPY_TAGS",
+            "flags reserved-0 reserved-1 address length too-long no-slot peek-buffer poke-buffer"
+                    + " logging no-mte late-mte file-slot"),
     ENABLE("PR_TAGGED_ADDR_ENABLE"),
     CHECKS("the tag check modes that the thread asks for", "none sync async both"),
     INCLUDE("the include mask, with one bit for each tag", 0, (1 << Content.TAGS) - 1),

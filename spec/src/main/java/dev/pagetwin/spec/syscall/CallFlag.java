@@ -1,6 +1,7 @@
 package dev.pagetwin.spec.syscall;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /** What limits a call in races, under SIGKILL and in unchecked programs. */
 enum CallFlag {
@@ -36,7 +37,8 @@ enum CallFlag {
             List.of(BY_GUEST, USES_RING, USES_PIPE, USES_KSMD, USES_WATERMARKS, GROWS_FILE, NEEDS_FILE_SIZE);
 
     /** Those of a call that is made only where it is defined, and that nothing interrupts. */
-    static CallFlag[] alone() {
-        return new CallFlag[] {ALWAYS_CHECKED, UNKILLABLE, NO_RACE};
+    static CallFlag[] alone(CallFlag... more) {
+        return Stream.concat(Stream.of(ALWAYS_CHECKED, UNKILLABLE, NO_RACE), Stream.of(more))
+                .toArray(CallFlag[]::new);
     }
 }

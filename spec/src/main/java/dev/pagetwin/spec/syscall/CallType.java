@@ -43,6 +43,8 @@ public enum CallType {
     GUEST_STORE("guest.store va len granule data vary log", Guests.WRITE, CallFlag.BY_GUEST),
     GUEST_PEEK("guest.peek va granule log", Guests.LDG, CallFlag.BY_GUEST),
     GUEST_POKE("guest.poke va granule tag log", Guests.POKE, CallFlag.BY_GUEST, CallFlag.NO_RACE),
+    GUEST_PEEK_RANGE("guest.peek-range va len log cut", Guests.COPY, CallFlag.alone(CallFlag.BY_GUEST)),
+    GUEST_POKE_RANGE("guest.poke-range va len tag vary log cut", Guests.COPY, CallFlag.alone(CallFlag.BY_GUEST)),
 
     MMAP(
             "mmap va len prot mte map off populate noreserve growsdown device wide beyond",
@@ -90,6 +92,7 @@ public enum CallType {
     MTE_STATE("mte.state enable checks include tco across show", ThreadAbi.STATE, CallFlag.alone()),
     MTE_ACCESS("mte.access enable checks tco preferred across by tag sigsegv", ThreadAbi.ACCESS, CallFlag.alone()),
     MTE_POINTER("mte.pointer enable in tag", ThreadAbi.POINTER, CallFlag.alone()),
+    GUEST_REFUSAL("guest.refusal flaw", Guests.REFUSAL, CallFlag.alone()),
     MTE_REFUSAL("mte.refusal of", ThreadAbi.REFUSAL, CallFlag.alone()),
 
     // Only unchecked programs make these.
@@ -192,12 +195,17 @@ public enum CallType {
 
     /** Whether the call is a memory access, whose result tells when it took effect. */
     public boolean access() {
-        return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || takes(Arg.GRANULE));
+        return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE));
     }
 
     /** Whether the access is a KVM guest's, or made on its behalf. It sees tags whatever the VMA. */
     public boolean byGuest() {
         return has(CallFlag.BY_GUEST);
+    }
+
+    /** Whether the call is made in order to be refused. */
+    public boolean refusal() {
+        return this == MTE_REFUSAL || this == GUEST_REFUSAL;
     }
 
     boolean has(CallFlag flag) {

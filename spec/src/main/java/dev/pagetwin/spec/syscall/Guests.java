@@ -14,7 +14,25 @@ final class Guests {
     /** {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one. */
     static final Rule POKE = Rule.observing(Rule.ALWAYS, Guests::poke).limitedTo(Guests::limit);
 
+    /** The same for all tags of a range, in one request. */
+    static final Rule COPY = TagRanges.COPY.limitedTo(Guests::limit);
+
+    /** The errors of {@code KVM_ARM_MTE_COPY_TAGS} and {@code KVM_CAP_ARM_MTE} ({@code virt/kvm/api.rst}). */
+    static final Rule REFUSAL = Rule.observing(Rule.ALWAYS, Guests::refusal)
+            .limitedTo(Guests::limit)
+            .limitedTo(Rule::notHugetlb)
+            .limitedTo(Rule::noShortage);
+
     private Guests() {}
+
+    private static Memory refusal(Memory memory, Call call, Observation seen) throws Violation {
+        String error = switch (call.word(Arg.FLAW)) {
+            case "no-slot", "peek-buffer", "poke-buffer" -> "EFAULT";
+            case "logging" -> "EBUSY";
+            default -> "EINVAL";
+        };
+        return Rule.returns(Errno.result(error), memory, seen);
+    }
 
     private static Memory poke(Memory memory, Call call, Observation seen) throws Violation {
         Observation.Fault fault = seen.pages().get(0).fault();
@@ -24,10 +42,8 @@ final class Guests {
         return call.has(Arg.LOG) ? memory : WRITE.judge().apply(memory, call, seen);
     }
 
-    /** A guest gets the usual range. KVM refuses a slot on a file that cannot have tags. Older kernels have none in hugetlb pages. */
+    /** A guest gets the usual range. KVM refuses a slot on a file that cannot have tags. */
     private static boolean limit(Memory memory, Call call) {
-        return !memory.setup().has(Arg.LOW)
-                && !memory.hugetlb()
-                && !memory.setup().has(Arg.FILE);
+        return !memory.setup().has(Arg.LOW) && !memory.setup().has(Arg.FILE);
     }
 }

@@ -61,6 +61,17 @@ class OracleTest {
             mprotect prot=ro; guest.stg tag=7 | ERROR | ok | WRONG_FAULT
             guest.poke tag=7 log=yes | ERROR | ok | WRONG_FAULT
             guest.poke tag=7 log=yes: ERROR; ldg | tag 3 | tag 7 | WRONG_TAGS
+            guest.stg va=2 tag=7; guest.peek-range va=2 | tag 7 | tag 0 | LOST_TAGS
+            guest.peek-range va=3 | ERROR | ok | WRONG_FAULT
+            guest.poke-range len=3 tag=7 vary=by-page; guest.ldg va=2 granule=255 | tag 9 | tag 7 | WRONG_TAGS
+            guest.poke-range len=2 log=yes | ERROR | ok | WRONG_FAULT
+            mprotect prot=ro; guest.poke-range len=2 | ERROR | ok | WRONG_FAULT
+            guest.poke-range tag=7 cut=yes: ERROR; ldg | tag 3, tag 0 | tag 9 | WRONG_TAGS
+            guest.peek-range cut=yes: ERROR; ldg | tag 3 | tag 0 | LOST_TAGS
+            [hugetlb=4] guest.ldg | tag 3 | tag 0 | LOST_TAGS
+            guest.refusal | returns -22 | ok | WRONG_RESULT
+            guest.refusal flaw=no-slot | returns -14 | returns -22 | WRONG_RESULT
+            guest.refusal flaw=logging | returns -16 | returns -22 | WRONG_RESULT
             ptrace.peek-range | tag 3 | tag 0 | LOST_TAGS
             stg va=1 tag=3; ptrace.peek-range len=2 | tag 3 | ERROR | WRONG_FAULT
             mmap; ptrace.peek-range len=2 | ERROR | ok | WRONG_FAULT
@@ -240,6 +251,7 @@ class OracleTest {
             file=disk; mmap map=private mte=yes error=EINVAL | file=disk; mmap; mmap map=private mte=yes error=EINVAL
             pages=17; ptrace.peek-range len=16 | pages=17; ptrace.peek-range len=17
             pages=1; mte.access checks=both preferred=sync | pages=1; mte.access checks=both
+            hugetlb=4 pages=3; ptrace.peek-range len=2 | hugetlb=4 pages=3; ptrace.peek-range len=3
             pages=1; mte.state | limit=64; mte.state
             hugetlb=4; direct.write | hugetlb=4; direct.read
             """)

@@ -54,6 +54,10 @@ public final class Feature implements Comparable<Feature> {
                     "PROT_MTE on hugetlb",
                     "setup hugetlb=CONT; mmap mte=yes",
                     arg(Arg.MTE).and(use -> use.setup().has(Arg.HUGETLB))),
+            of(
+                    "KVM guests on hugetlb",
+                    "setup hugetlb=CONT; mmap; guest.store",
+                    use -> use.call().type().byGuest() && use.setup().has(Arg.HUGETLB)),
             of("files on disk", "setup file=disk; mmap map=shared", arg(Arg.FILE)),
             of(
                     "a minimum folio order (ext4 with 64 KB blocks)",

@@ -25,16 +25,23 @@ public final class StartStates {
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
 
     public StartStates(Capabilities kernel) {
+        List<Mapping> mappings = Dimension.VALUES.stream()
+                .map(value -> Mapping.of(kernel, List.of(value)))
+                .toList();
         for (Value value : Dimension.VALUES) {
             List<List<Condition>> own = new ArrayList<>();
             value.needs().forEach(item -> own.addAll(violations(item)));
-            Feature missing = missing(kernel, value);
+            Mapping mapping = mappings.get(value.id());
+            List<Call> steps = steps(value);
+            Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(steps));
             if (missing != null) {
                 unsupported.put(value, missing);
                 own.add(List.of());
             }
             for (Value other : Dimension.VALUES) {
-                if (other.dimension() < value.dimension() && !runTogether(kernel, value, other)) {
+                Program both = new Program(mappings.get(other.id()).setup(), steps);
+                if (other.dimension() < value.dimension()
+                        && (!runTogether(kernel, value, other) || missing == null && lacksACall(kernel, both))) {
                     own.add(List.of(Condition.is(other)));
                 }
             }
@@ -51,13 +58,15 @@ public final class StartStates {
                 .toList();
     }
 
-    private static @Nullable Feature missing(Capabilities kernel, Value value) {
-        Mapping mapping = Mapping.of(kernel, List.of(value));
-        List<Call> calls = new ArrayList<>(List.of(mapping.mmap()));
-        value.steps().stream()
+    private static List<Call> steps(Value value) {
+        return value.steps().stream()
                 .filter(step -> !AddressSpace.MACROS.contains(step.text()))
-                .forEach(step -> calls.add(Move.parse(step.text()).call()));
-        return kernel.lacks(new Program(mapping.setup(), calls));
+                .map(step -> Move.parse(step.text()).call())
+                .toList();
+    }
+
+    private static boolean lacksACall(Capabilities kernel, Program program) {
+        return program.calls().stream().anyMatch(call -> kernel.lacks(program.setup(), call) != null);
     }
 
     private static boolean runTogether(Capabilities kernel, Value one, Value other) {

@@ -403,6 +403,7 @@ final class Generator {
                         0,
                         type == CallType.THP ? memory.setup().get(arg) : 0,
                         dice.below(memory.setup().get(arg) + 1));
+            case CUT -> dice.oneIn(4) ? 1 : 0;
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case SMALLER -> memory.setup().get(arg);
             case VIA -> dice.weighted(24, 8, 1);

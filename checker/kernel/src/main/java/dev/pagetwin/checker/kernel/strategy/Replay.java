@@ -79,7 +79,8 @@ public final class Replay implements Strategy {
                 worker.report(List.of(), outcome, null);
                 worker.count(Statistics.PROMISE + promise.name(), outcome.judged());
                 // No other strategy takes the error paths of a refusal, or looks for what they leak.
-                boolean refused = program.calls().stream().anyMatch(call -> call.type() == CallType.MTE_REFUSAL);
+                boolean refused =
+                        program.calls().stream().anyMatch(call -> call.type().refusal());
                 if (refused
                         && !outcome.trace()
                                 .code()

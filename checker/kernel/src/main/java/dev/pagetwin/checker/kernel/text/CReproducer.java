@@ -276,29 +276,29 @@ public final class CReproducer {
                 \t%s
                 };
                 """.formatted(
-                        name.substring(0, Math.min(name.length(), NAME_LENGTH)),
-                        test.pageSize(),
-                        test.dies() ? 1 : 0,
-                        test.blindSpot(),
-                        test.settings().stream()
-                                .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
-                                .collect(Collectors.joining()),
-                        rows(test.program()),
-                        test.program().calls().stream()
-                                .filter(call -> !call.has(Arg.ERROR) && call.type() != CallType.MTE_REFUSAL)
-                                .map(Call::type)
-                                .filter(type -> !type.mayReturnError()
-                                        && !test.program().uses(Arg.UNCHECKED))
-                                .distinct()
-                                .map(type -> "\t[CALL_" + type + "] = 1,\n")
-                                .collect(Collectors.joining()),
-                        test.checks().stream().map(Check::row).collect(Collectors.joining()),
-                        test.counters(),
-                        String.join(
-                                "\n\t",
-                                wrap(Errno.common().stream()
-                                        .map(error -> '"' + error + '"')
-                                        .collect(Collectors.joining(", ")))));
+                name.substring(0, Math.min(name.length(), NAME_LENGTH)),
+                test.pageSize(),
+                test.dies() ? 1 : 0,
+                test.blindSpot(),
+                test.settings().stream()
+                        .map(setting -> "\t{ \"" + setting.path() + "\", \"" + setting.value() + "\\n\" },\n")
+                        .collect(Collectors.joining()),
+                rows(test.program()),
+                test.program().calls().stream()
+                        .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
+                        .map(Call::type)
+                        .filter(type ->
+                                !type.mayReturnError() && !test.program().uses(Arg.UNCHECKED))
+                        .distinct()
+                        .map(type -> "\t[CALL_" + type + "] = 1,\n")
+                        .collect(Collectors.joining()),
+                test.checks().stream().map(Check::row).collect(Collectors.joining()),
+                test.counters(),
+                String.join(
+                        "\n\t",
+                        wrap(Errno.common().stream()
+                                .map(error -> '"' + error + '"')
+                                .collect(Collectors.joining(", ")))));
     }
 
     private static String rows(Program program) {

@@ -39,6 +39,7 @@ class CallEffectsTest {
             6.1 6.12 7.3 | I/O errors
             6.1      7.3 | leaving userfaultfd WP mode
             6.1 6.12     | PROT_MTE on hugetlb
+            6.1 6.12     | KVM guests on hugetlb
             6.1 6.12     | a minimum folio order (ext4 with 64 KB blocks)
             6.1 6.12     | RWF_DONTCACHE
             6.1 6.12     | THP for read-only files

@@ -119,6 +119,15 @@ public class StartStatesTest {
     }
 
     @Test
+    void aValueIsNotUsedWithASetupInWhichTheKernelLacksItsSteps() {
+        StartStates valid = new StartStates(FEATURES.without(Feature.named("KVM guests on hugetlb"), "none"));
+        List<Value> both = StartState.valuesIn("folio=hugetlb-pmd,guest=tagging");
+        assertThat(VALID.vary(StartState.DEFAULT, both)).isNotNull();
+        assertThat(valid.vary(StartState.DEFAULT, both)).isNull();
+        assertThat(valid.unsupported()).isEmpty();
+    }
+
+    @Test
     void theMovesCoverTheCallTableAndParseBack() {
         List<Move> moves = COVERING.stream()
                 .flatMap(start -> Alphabet.of(FEATURES, new State(start)).all().stream())

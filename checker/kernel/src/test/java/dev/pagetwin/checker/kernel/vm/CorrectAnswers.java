@@ -62,6 +62,7 @@ final class CorrectAnswers {
         }
         Content content = Collections.min(memory.contents(call.mm(), call.va() + page), PREFERENCE);
         return memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
+                        || call.type().byGuest()
                 ? content
                 : content.with(Field.TAG, 0, Content.GRANULES, any -> 0);
     }
