@@ -104,6 +104,7 @@ enum {
 };
 enum {
 	AT_FDCWD = -100,
+	AT_REMOVEDIR = 0x200,
 	AT_PAGESZ = 6,
 	AT_HWCAP2 = 26,
 	HWCAP2_MTE = 1 << 18,

@@ -230,10 +230,10 @@ static long do_inspect(const struct call *call, u64 address, u64 size)
 
 /* memory.reclaim retries for millions of instructions when it cannot get its amount. A signal ends
  * that. */
-static long do_reclaim(u64 size, long longer)
+static long do_reclaim(int fd, u64 size, long longer)
 {
 	int timer = signal_later(SIGALRM, 0, 100 * MICROSECOND + 5 * size + longer);
-	long result = print(reclaim_fd, "%d", (int)size);
+	long result = print(fd, "%d", (int)size);
 
 	sys(timer_delete, timer);
 	return result == -EINTR || result == -EAGAIN ? 0 : result;
@@ -907,7 +907,13 @@ static long make_call(struct thread *self)
 	case CALL_INSPECT:
 		return status(do_inspect(call, pointer, size));
 	case CALL_RECLAIM:
-		return do_reclaim(size, call->wait * MICROSECOND);
+		if (shared->second_cgroup_was_made)
+			do_reclaim(others_reclaim_fd, size, call->wait * MICROSECOND);
+		return do_reclaim(reclaim_fd, size, call->wait * MICROSECOND);
+	case CALL_CGROUP_MOVE:
+		return enter_second_cgroup();
+	case CALL_CGROUP_REMOVE:
+		return remove_second_cgroup();
 	case CALL_KSWAPD:
 		return do_kswapd(call);
 	case CALL_DIRECT_RECLAIM:

@@ -366,6 +366,8 @@ static void run_program(struct thread *self)
 		;
 	sys(close, shared->file);
 	sys(close, shared->direct_file);
+	if (shared->second_cgroup_was_made)
+		remove_second_cgroup();
 	flush_console();
 }
 

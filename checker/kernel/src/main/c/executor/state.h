@@ -101,6 +101,7 @@ static struct shared {
 	int direct_file;
 	int file;
 	int device_was_mapped;
+	int second_cgroup_was_made;
 	int pressure_ended;
 	int next;
 	int ended;
@@ -117,7 +118,7 @@ static u64 page_size;
 /* CLOCK_MONOTONIC minus now(). */
 static long clock_offset;
 static int reclaim_fd, split_fd, source_fd, device_fd, udmabuf_fd, page_flags_fd, page_count_fd;
-static int kvm_fd, consoles_fd;
+static int others_reclaim_fd, kvm_fd, consoles_fd;
 /* A file with O_DIRECT. It has a page for each buffer. */
 static int scratch_fd;
 static u64 device_address;

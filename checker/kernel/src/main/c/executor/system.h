@@ -12,6 +12,9 @@
 #define DISK "/disk/lost+found/"
 #define LARGE_BLOCKS "/large-blocks/lost+found/"
 #define CGROUP "/cgroup/programs/"
+/* The parent stays, and so counts what a removed cgroup has left behind. */
+#define OTHER_CGROUPS "/cgroup/others/"
+#define SECOND_CGROUP OTHER_CGROUPS "second/"
 
 enum {
 	SWAP_SIZE = 16 << 20,
@@ -294,6 +297,27 @@ static long set_limit(int pages)
 	return change(&shared->settings.limit, pages, CGROUP "memory.max", bytes);
 }
 
+static long enter_second_cgroup(void)
+{
+	shared->second_cgroup_was_made = 1;
+	sys(mkdirat, AT_FDCWD, SECOND_CGROUP, 0755);
+	return echo(SECOND_CGROUP "cgroup.procs", "0");
+}
+
+static long remove_second_cgroup(void)
+{
+	long pid, result;
+
+	for (int i = 0; i < PROCESSES && (pid = read_number(SECOND_CGROUP "cgroup.procs", "")) > 0;
+	     i++)
+		echo(CGROUP "cgroup.procs", "%d", (int)pid);
+	result = sys(unlinkat, AT_FDCWD, SECOND_CGROUP, AT_REMOVEDIR);
+	/* It goes offline after a grace period. */
+	if (!result)
+		sleep(0, 60 * MILLISECOND);
+	return result;
+}
+
 static long set_readahead(int mode)
 {
 	if (mode != shared->settings.readahead)
@@ -389,6 +413,7 @@ static long apply_setup(const struct call *setup)
 	shared->base = setup->low ? 0 : BOUNDARY - setup->below * shared->unit;
 	shared->origin = setup->origin ? (1UL << setup->origin) - setup->below * shared->unit : 0;
 	shared->device_was_mapped = 0;
+	shared->second_cgroup_was_made = 0;
 	reset_knobs();
 	result = create_file(setup);
 	if (setup->cpus > 1 && read_number("/sys/devices/system/cpu/online", "-") < 1)
@@ -450,8 +475,11 @@ static void settle(void)
 	echo(THP "khugepaged/scan_sleep_millisecs", "10000");
 	sleep(0, SECOND / 4);
 	drain_lru_batches();
-	if (swap_cached())
+	if (swap_cached()) {
 		print(reclaim_fd, "%d", SWAP_SIZE);
+		if (read_number(OTHER_CGROUPS "memory.current", "") > 0)
+			print(others_reclaim_fd, "%d", SWAP_SIZE);
+	}
 	/* What reclaim leaves in the swap cache is no leak either, as long as swapoff frees it. */
 	if (swap_cached())
 		switch_swap(shared->settings.swap);
@@ -540,6 +568,8 @@ static void warm_up(void)
 	/* The end of a ring blocks a kworker for a grace period, so each starts another one. */
 	for (int i = 0; i < RINGS; i++)
 		sys(close, sys(io_uring_setup, 1, &(struct resources){}.layout));
+	sys(mkdirat, AT_FDCWD, SECOND_CGROUP, 0755);
+	remove_second_cgroup();
 	/* debugfs allocates at the first open of a file. */
 	for (int knob = 0; knob < ARRAY_SIZE(knobs); knob++)
 		read_number(knobs[knob].path, "");
@@ -610,6 +640,8 @@ static void prepare_system(void)
 	/* Swap on a rotating disk has an allocator of its own. */
 	echo("/sys/block/loop3/queue/rotational", "1");
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
+	sys(mkdirat, AT_FDCWD, OTHER_CGROUPS, 0755);
+	echo(OTHER_CGROUPS "cgroup.subtree_control", "+memory");
 	apply_user_settings(&shared->init);
 	mount("/dev/loop3", "/disk", "ext4");
 	mount("/dev/loop4", "/large-blocks", "ext4");
@@ -620,6 +652,7 @@ static void prepare_system(void)
 	for (int device = 0; device < ARRAY_SIZE(swap_devices); device++)
 		make_swap(device);
 	reclaim_fd = open(CGROUP "memory.reclaim", O_WRONLY);
+	others_reclaim_fd = open(OTHER_CGROUPS "memory.reclaim", O_WRONLY);
 	split_fd = open(DEBUGFS "split_huge_pages", O_WRONLY);
 	write_firmware();
 	consoles_fd = open("/sys/class/tty/console/active", O_RDONLY);

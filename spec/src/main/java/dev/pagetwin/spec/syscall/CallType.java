@@ -124,6 +124,8 @@ public enum CallType {
     FALLOCATE("fallocate off len", Rule.INVISIBLE),
     FILE_SYNC("file.sync", Rule.INVISIBLE),
     RECLAIM("reclaim len wait", Rule.INVISIBLE),
+    CGROUP_MOVE("cgroup.move", Rule.INVISIBLE),
+    CGROUP_REMOVE("cgroup.remove", Rule.INVISIBLE),
     KSWAPD("kswapd wait", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),
     DIRECT_RECLAIM("direct-reclaim", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),
     MEMORY_HOG("memory-hog", Rule.INVISIBLE, CallFlag.UNKILLABLE, CallFlag.USES_WATERMARKS),

@@ -21,6 +21,8 @@ public record LeakCounter(String name, List<Term> terms) {
     public static final String UNACCOUNTED = "unaccounted memory";
 
     private static final String PAGE_TABLES = "page tables";
+    private static final String REMOVED_CGROUPS = "removed cgroups";
+    private static final String REMOVED_CHARGES = "bytes charged to " + REMOVED_CGROUPS;
     private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
     private static final String VMSTAT = "/proc/vmstat";
@@ -73,7 +75,9 @@ public record LeakCounter(String name, List<Term> terms) {
                         "uncharges of committed memory", meminfo("Committed_AS").negated()),
                 new LeakCounter("zswap entries", meminfo("Zswapped")),
                 new LeakCounter(
-                        "bytes of swap charged to the cgroup", new Term(1, "/cgroup/programs/memory.swap.current", "")),
+                        "bytes of swap charged to the cgroup",
+                        new Term(1, "/cgroup/programs/memory.swap.current", ""),
+                        others("memory.swap.current", "")),
                 new LeakCounter(
                         "hugetlb pages",
                         pool(cont, "nr"),
@@ -87,7 +91,9 @@ public record LeakCounter(String name, List<Term> terms) {
                         pool(pmd, "resv").negated()),
                 new LeakCounter("bytes of hugetlb charged to the cgroup", hugetlbCharge(cont, "current", "")),
                 new LeakCounter("bytes of hugetlb charged to node 0", hugetlbCharge(cont, "numa_stat", "N0=")),
-                new LeakCounter("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus"))));
+                new LeakCounter("surplus hugetlb pages", pool(cont, "surplus"), pool(pmd, "surplus")),
+                new LeakCounter(REMOVED_CGROUPS, others("cgroup.stat", "nr_dying_descendants ")),
+                new LeakCounter(REMOVED_CHARGES, others("memory.current", ""))));
         for (String slab : VmConfig.COUNTED_SLABS) {
             counters.add(new LeakCounter(slab + OBJECTS, new Term(1, SLABS + slab + "/objects", "")));
         }
@@ -128,10 +134,10 @@ public record LeakCounter(String name, List<Term> terms) {
 
     /**
      * Whether a leak counter counts anything of a program's. If kernel memory is charged, each new slab of any cache takes a
-     * kmalloc object for its cgroup pointers, and keeps it for as long as the slab is cached.
+     * kmalloc object for its cgroup pointers, and keeps it for as long as the slab is cached. Cached objects stay charged too.
      */
     public static boolean countsWith(String counter, Call setup) {
-        return !setup.has(Arg.KMEM) || !counter.startsWith("kmalloc-");
+        return !setup.has(Arg.KMEM) || !counter.startsWith("kmalloc-") && !counter.equals(REMOVED_CHARGES);
     }
 
     /** Such as {@code 4 kB more committed memory}. {@code pageSize} is in bytes. */
@@ -144,7 +150,10 @@ public record LeakCounter(String name, List<Term> terms) {
 
     /** Whether a leak counter also grows when the kernel starts a thread or fills a cache. */
     public static boolean holdsCaches(String counter) {
-        return counter.equals(UNACCOUNTED) || counter.equals(PAGE_TABLES) || counter.endsWith(OBJECTS);
+        return counter.equals(UNACCOUNTED)
+                || counter.equals(PAGE_TABLES)
+                || counter.endsWith(OBJECTS)
+                || counter.endsWith(REMOVED_CGROUPS);
     }
 
     /** Whether it counts the objects of a slab cache, which takes {@code CONFIG_SLUB_DEBUG}. */
@@ -171,6 +180,11 @@ public record LeakCounter(String name, List<Term> terms) {
                         .map(node ->
                                 new Term(1, "/sys/devices/system/node/node" + node + "/vmstat", "nr_" + key + " ")))
                 .toList();
+    }
+
+    /** Of the parent of each program's second cgroup. */
+    private static Term others(String file, String key) {
+        return new Term(1, "/cgroup/others/" + file, key);
     }
 
     private static Term hugetlbCharge(long size, String file, String key) {

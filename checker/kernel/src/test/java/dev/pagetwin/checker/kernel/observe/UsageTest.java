@@ -23,6 +23,9 @@ class UsageTest {
             /cgroup/programs/hugetlb.64KB.current, 8, bytes of hugetlb charged to the cgroup, 8
             /proc/vmstat, nr_mapped 2, mapped file pages, 2
             /proc/vmstat, nr_shmem_hugepages 1, THPs, 1
+            /cgroup/others/memory.swap.current, 4096, bytes of swap charged to the cgroup, 4096
+            /cgroup/others/memory.current, 4096, bytes charged to removed cgroups, 4096
+            /cgroup/others/cgroup.stat, nr_dying_descendants 2, removed cgroups, 2
             /cgroup/programs/memory.swap.current, 4096, bytes of swap charged to the cgroup, 4096
             /proc/vmstat, nr_active_anon 1;garbage;nr_inactive_anon 2, pages, 3
             /proc/vmstat, nr_isolated_anon 1, isolated pages, 1

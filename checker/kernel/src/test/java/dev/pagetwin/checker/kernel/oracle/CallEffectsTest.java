@@ -81,6 +81,9 @@ class CallEffectsTest {
             setup | fallocate | | st_blocks 8
             setup file=disk; file.write data=1; mmap map=shared | file.sync | load | Private_Clean: +4 kB
             EIGHT | reclaim len=8 wait=10000 | | Swap: +[1-9]\\d kB
+            setup; mmap | cgroup.move | store data=1; madvise.pageout | \\fmemory.swap.current\\n0
+            setup; mmap; cgroup.move | cgroup.remove | store data=1; madvise.pageout | \\fmemory.swap.current\\n4096
+            setup pages=8; cgroup.move; mmap len=8; store len=8 data=1; cgroup.remove | reclaim len=8 wait=10000 | | Swap: +[1-9]\\d kB
             EIGHT | kswapd | | Swap: +[1-9]\\d kB
             EIGHT | direct-reclaim | | Swap: +32 kB
             setup pages=8 mglru=yes; mmap len=8; store len=8 data=1 | direct-reclaim | | Swap: +32 kB
