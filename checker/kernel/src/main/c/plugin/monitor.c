@@ -710,9 +710,12 @@ static int is_atomic(u32 word)
 	       (word & 0xffc00000) == 0xc8000000;
 }
 
-/* STR, STP and STLR. */
+/* STR, STP and STLR. Not STTR, which writes no page table: with a memory callback on it,
+ * copy_to_user() in QEMU 10.0 runs past a wrong tag. */
 static int is_plain_store(u32 word)
 {
+	if ((word & 0xffe00c00) == 0xf8000800)
+		return 0;
 	return (word & 0xfec00000) == 0xf8000000 || (word & 0xfe400000) == 0xa8000000 ||
 	       (word & 0xffe00000) == 0xc8800000;
 }
