@@ -50,11 +50,16 @@ enum {
 	NR_rt_sigtimedwait = 137,
 	NR_setpriority = 140,
 	NR_reboot = 142,
+	NR_setuid = 146,
 	NR_setsid = 157,
 	NR_prctl = 167,
 	NR_getcpu = 168,
 	NR_getpid = 172,
 	NR_gettid = 178,
+	NR_shmget = 194,
+	NR_shmctl = 195,
+	NR_shmat = 196,
+	NR_shmdt = 197,
 	NR_brk = 214,
 	NR_munmap = 215,
 	NR_mremap = 216,
@@ -177,6 +182,7 @@ enum {
 	FUTEX_WAKE = 1
 };
 enum {
+	PR_SET_DUMPABLE = 4,
 	PR_SET_TAGGED_ADDR_CTRL = 55,
 	PR_GET_TAGGED_ADDR_CTRL = 56,
 	PR_TAGGED_ADDR_ENABLE = 1,
@@ -204,6 +210,10 @@ enum {
 	MLOCK_ONFAULT = 1,
 	MCL_CURRENT = 1,
 	MCL_ONFAULT = 4
+};
+enum {
+	IPC_PRIVATE = 0,
+	IPC_RMID = 0
 };
 enum {
 	ADDR_NO_RANDOMIZE = 0x40000

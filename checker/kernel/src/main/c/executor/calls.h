@@ -743,11 +743,14 @@ static long close_userfaultfd(struct resources *own)
 	return sys(close, uffd);
 }
 
-static void be_traced(void *unused)
+static void be_traced(void *call)
 {
+	/* That makes our memory undumpable, and leaves the tracing without capabilities. */
+	if (((struct call *)call)->of == ARG_OF_UNDUMPABLE)
+		sys(setuid, 1);
 	sys(ptrace, PTRACE_TRACEME);
 	sys(kill, sys(getpid, 0), SIGSTOP);
-	sys(exit_group, unused);
+	sys(exit_group, 0);
 }
 
 /* Creates what a call needs. This is not part of the call: nothing races with it, and no failure is
@@ -787,8 +790,8 @@ static long prepare_call(struct thread *self)
 	case CALL_PTRACE_POKE_RANGE:
 	case CALL_MTE_REFUSAL:
 		/* The tracee shares our memory. */
-		self->tracee =
-			spawn(CLONE_VM | CLONE_FILES | SIGCHLD, self->stack, be_traced, NULL);
+		self->tracee = spawn(CLONE_VM | CLONE_FILES | SIGCHLD, self->stack, be_traced,
+		                     &self->call);
 		return status(self->tracee) ?: status(sys(wait4, self->tracee));
 	default:
 		return 0;

@@ -19,6 +19,9 @@ struct helper {
 	struct call call;
 	int pipe[2];
 	volatile long effects;
+	/* The thread that has stored through a wrong tag, and the signals that it got. */
+	int offender, async_faults;
+	volatile int preempted;
 };
 
 static u64 hwcap2;
@@ -116,6 +119,13 @@ static long show_state(struct call *call)
 		return tag_kept_by(call) | tag_kept_by(&hwcap2);
 	case ARG_SHOW_HWCAP:
 		return !!(hwcap2 & HWCAP2_MTE);
+	case ARG_SHOW_ASYNC_FAULTS:
+		/* The caller has the count, which outlives execve(). */
+		return 0;
+	case ARG_SHOW_PREFERRED:
+		return read_preference();
+	case ARG_SHOW_BOOT_PREFERRED:
+		return boot_preference;
 	default:
 		return sys(prctl, PR_GET_TAGGED_ADDR_CTRL);
 	}
@@ -154,6 +164,43 @@ static long copy_through_pipe(u64 to, u64 from)
 	return status(sys(write, pipe[1], from, 1)) ?: status(sys(read, pipe[0], to, 1));
 }
 
+static void run_writer(void *fd)
+{
+	take_other_settings(&this_helper()->call);
+	sleep(0, 50 * MICROSECOND);
+	sys(write, fd, "\1", 1);
+	sys(exit, 0);
+}
+
+/* The kernel makes its store after a context switch within the system call. */
+static long read_after_wait(u64 to)
+{
+	int pipe[2];
+
+	or_answer(sys(pipe2, pipe));
+	or_answer(spawn(HELPER_THREAD & ~CLONE_VFORK, shared->buffers[1] + MAX_PAGE_SIZE,
+	                run_writer, (void *)(long)pipe[1]));
+	return status(sys(read, pipe[0], to, 1));
+}
+
+/* Copies three granules through a file. A count that ends before the second is like EFAULT. */
+static long copy_amid(const struct call *call, volatile u8 *byte)
+{
+	u8 own[3 * GRANULE_SIZE] = {}, *middle = own + checked_pointer(0) - HELPER_PAGES;
+	u8 *tagged = (u8 *)(HELPER_PAGES | (u64)call->tag << TAG_SHIFT);
+	int loads = call->by == ARG_BY_KERNEL_LOAD, file = or_answer(sys(memfd_create, "amid"));
+	long written, read, count;
+
+	stg(HELPER_PAGES, call->tag);
+	stg(HELPER_PAGES + 2 * GRANULE_SIZE, call->tag);
+	*middle = *byte;
+	written = sys(pwrite, file, loads ? tagged : own, sizeof(own));
+	read = sys(pread, file, loads ? own : tagged, sizeof(own));
+	*byte = *middle;
+	count = loads ? written : read;
+	return status(count) ?: count == sizeof(own) ? 0 : count <= GRANULE_SIZE ? -EFAULT : -EIO;
+}
+
 /* The byte and the memory differ at first, and are equal if the access takes place. */
 static long checked_access(struct helper *helper)
 {
@@ -178,8 +225,12 @@ static long checked_access(struct helper *helper)
 		             :
 		             : "r"(byte), "r"(pointer)
 		             : "x9", "memory");
+	else if (call->amid)
+		result = copy_amid(call, &byte);
 	else if (call->by == ARG_BY_KERNEL_LOAD)
 		result = copy_through_pipe((u64)&byte, pointer);
+	else if (call->across == ARG_ACROSS_SWITCH)
+		result = read_after_wait(pointer);
 	else
 		result = copy_through_pipe(pointer, (u64)&byte);
 	/* An asynchronous fault arrives at the next entry to the kernel. */
@@ -207,6 +258,24 @@ static int fills_page(u64 registered, u64 filled)
 	return !sys(ioctl, uffd, UFFDIO_REGISTER, range) && !sys(ioctl, uffd, UFFDIO_COPY, copy);
 }
 
+static int attaches_and_detaches(u64 attached, u64 detached)
+{
+	long segment = or_answer(sys(shmget, IPC_PRIVATE, page_size, 0600));
+	long result = sys(shmat, segment, attached);
+
+	sys(shmctl, segment, IPC_RMID);
+	return result >= 0 && !sys(shmdt, detached);
+}
+
+static int follows_hint(u64 address, u64 tag)
+{
+	u64 mapped = or_answer(
+		sys(mmap, address | tag, page_size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1));
+
+	sys(munmap, mapped, page_size);
+	return (mapped & ~tag) == address;
+}
+
 static int takes_pointer(const struct call *call)
 {
 	u64 page = or_answer(map_page(HELPER_PAGES, 0)), tag = (u64)call->tag << TAG_SHIFT;
@@ -232,6 +301,12 @@ static int takes_pointer(const struct call *call)
 		return sys(mremap, page, page_size, page_size, moving, next | tag) >= 0;
 	case ARG_IN_MMAP:
 		return map_page(next | tag, 0) >= 0;
+	case ARG_IN_MMAP_HINT:
+		return follows_hint(next, tag);
+	case ARG_IN_SHMAT:
+		return attaches_and_detaches(next | tag, next);
+	case ARG_IN_SHMDT:
+		return attaches_and_detaches(next, next | tag);
 	case ARG_IN_BRK:
 		return moves_break(tag);
 	case ARG_IN_UFFD_RANGE:
@@ -260,15 +335,13 @@ static void continue_after_exec(void)
 	observe_thread(&helper);
 }
 
-static void exec_helper(struct call *call)
+static void prepare_exec(struct call *call)
 {
-	const char *words[] = { HELPER_NAME, NULL };
 	int pipe[2];
 
 	or_answer(sys(pipe2, pipe));
 	or_answer(sys(dup3, pipe[0], HELPER_INPUT));
 	or_answer(sys(write, pipe[1], call, sizeof(*call)));
-	answer(sys(execve, "/proc/self/exe", words, words + 1));
 }
 
 static void on_event_signal(void)
@@ -284,6 +357,50 @@ static void run_sibling(void *call)
 {
 	take_other_settings(call);
 	sys(exit, 0);
+}
+
+static void run_preemptor(void *argument)
+{
+	struct helper *helper = argument;
+
+	take_other_settings(&helper->call);
+	sleep(0, 50 * MICROSECOND);
+	helper->preempted = 1;
+	sys(exit, 0);
+}
+
+/* It runs at once, and again when its timer interrupts the helper. */
+static void start_preemptor(struct helper *helper, void *stack)
+{
+	int tid = or_answer(spawn(HELPER_THREAD & ~CLONE_VFORK, stack, run_preemptor, helper));
+	int priority = 1;
+
+	sys(sched_setscheduler, tid, SCHED_FIFO, &priority);
+}
+
+static void on_async_fault(void)
+{
+	struct helper *helper = this_helper();
+
+	if (sys(gettid, 0) != helper->offender)
+		answer(-EINTR);
+	helper->async_faults++;
+}
+
+/* The next entry to the kernel is the event, and finds a fault pending if the call asks for one. */
+static void prepare_event(struct helper *helper, void *stack)
+{
+	if (helper->call.show == ARG_SHOW_ASYNC_FAULTS) {
+		helper->offender = sys(gettid, 0);
+		stg(or_answer(map_page(HELPER_PAGES, 1)), MEMORY_TAG);
+		set_handler(SIGSEGV, on_async_fault, 0);
+	}
+	if (helper->call.across == ARG_ACROSS_EXEC)
+		prepare_exec(&helper->call);
+	if (helper->call.across == ARG_ACROSS_PREEMPT)
+		start_preemptor(helper, stack);
+	if (helper->offender)
+		store(HELPER_PAGES, (struct granule){});
 }
 
 /* Waits for the end of a helper. Returns its result if it has not answered. */
@@ -305,6 +422,7 @@ static void run_helper(void *argument)
 	struct helper *helper = argument;
 	struct call *call = &helper->call;
 	void *stack = shared->buffers[1] + MAX_PAGE_SIZE;
+	const char *words[] = { HELPER_NAME, NULL };
 
 	asm volatile("msr tpidr_el0, %0" : : "r"(helper));
 	sys(dup3, helper->pipe[1], HELPER_OUTPUT);
@@ -317,9 +435,17 @@ static void run_helper(void *argument)
 		or_answer(sys(ptrace, PTRACE_TRACEME));
 		sys(kill, sys(getpid, 0), SIGSTOP);
 	}
+	prepare_event(helper, stack);
 	switch (call->across) {
 	case ARG_ACROSS_SWITCH:
 		or_answer(spawn(HELPER_THREAD, stack, run_sibling, call));
+		break;
+	case ARG_ACROSS_PREEMPT:
+		while (!helper->preempted)
+			;
+		break;
+	case ARG_ACROSS_MOVE:
+		move_to_cpu(0);
 		break;
 	case ARG_ACROSS_CLONE:
 		answer(spawn(HELPER_THREAD, stack, observe_thread, helper));
@@ -328,7 +454,7 @@ static void run_helper(void *argument)
 		answer(await_helper(or_answer(spawn(SIGCHLD, stack, observe_thread, helper))));
 		break;
 	case ARG_ACROSS_EXEC:
-		exec_helper(call);
+		answer(sys(execve, "/proc/self/exe", words, words + 1));
 		break;
 	case ARG_ACROSS_HANDLER:
 	case ARG_ACROSS_SIGRETURN:
@@ -369,7 +495,7 @@ static long ask_helper(const struct call *call)
 	sys(close, helper.pipe[0]);
 	sys(close, helper.pipe[1]);
 	sys(munmap, HELPER_PAGES, 2 * page_size);
-	return result;
+	return result ?: helper.async_faults;
 }
 
 /* The file gets its contents back after the helper has ended. */
@@ -389,39 +515,53 @@ static long ask_helper_with(const struct call *call, const char *path, const cha
 /* A helper inherits the caller's affinity to one CPU. */
 static __attribute__((noinline)) long do_thread_call(const struct call *call)
 {
-	static const char *const modes[] = { [ARG_PREFERRED_ASYNC] = "async",
-		                             [ARG_PREFERRED_SYNC] = "sync",
-		                             [ARG_PREFERRED_ASYMM] = "asymm" };
 	char path[TEXT_SIZE];
-	int cpu = 0;
 
 	if (!call->preferred)
 		return ask_helper(call);
-	sys(getcpu, &cpu);
-	format(path, "/sys/devices/system/cpu/cpu%d/mte_tcf_preferred", cpu);
-	return ask_helper_with(call, path, modes[call->preferred]);
+	return ask_helper_with(call, preference_path(path, call->across == ARG_ACROSS_MOVE),
+	                       preferences[call->preferred]);
 }
 
-/* A request that changes iov_len counts as one that has succeeded. */
+static u64 tracer_buffer(int of, u64 hole)
+{
+	switch (of) {
+	case ARG_OF_PEEK_BUFFER:
+	case ARG_OF_POKE_BUFFER:
+		return hole;
+	case ARG_OF_PEEK_SHORT:
+	case ARG_OF_POKE_SHORT:
+		return hole - SHORT_BUFFER;
+	case ARG_OF_KERNEL_BUFFER:
+		return -page_size;
+	default:
+		return (u64)shared->buffers;
+	}
+}
+
+/* Returns iov_len if the request has changed it. */
 static long refuse_ptrace(int tracee, int of)
 {
-	int writes =
-		of == ARG_OF_POKE_HOLE || of == ARG_OF_POKE_UNTAGGED || of == ARG_OF_POKE_BUFFER;
+	int writes = of == ARG_OF_POKE_HOLE || of == ARG_OF_POKE_UNTAGGED ||
+	             of == ARG_OF_POKE_BUFFER || of == ARG_OF_POKE_SHORT;
 	int mapped = of != ARG_OF_PEEK_HOLE && of != ARG_OF_POKE_HOLE;
-	u64 hole = HELPER_PAGES + page_size, tag = 0;
-	struct iovec tags = { of == ARG_OF_PEEK_BUFFER || of == ARG_OF_POKE_BUFFER ? hole
-		                                                                   : (u64)&tag,
-		              1 };
+	u64 hole = HELPER_PAGES + page_size;
 	long result =
 		map_page(HELPER_PAGES, of != ARG_OF_PEEK_UNTAGGED && of != ARG_OF_POKE_UNTAGGED);
+	struct iovec *tags = (void *)result;
 
 	if (result < 0)
 		return result;
-	store(HELPER_PAGES, granule_of(1, 0));
+	*tags = (struct iovec){ tracer_buffer(of, hole), GRANULES };
+	if (of == ARG_OF_READ_ONLY_IOVEC)
+		sys(mprotect, tags, page_size, PROT_READ);
 	result = sys(ptrace, writes ? PTRACE_POKEMTETAGS : PTRACE_PEEKMTETAGS, tracee,
-	             mapped ? HELPER_PAGES : hole, of == ARG_OF_IOVEC ? hole : (u64)&tags);
+	             mapped ? HELPER_PAGES : hole, of == ARG_OF_IOVEC ? hole : (u64)tags);
+	if (tags->length != GRANULES)
+		result = tags->length;
 	sys(munmap, HELPER_PAGES, page_size);
-	return tags.length == 1 ? result : 0;
+	sys(prctl, PR_SET_DUMPABLE, 1);
+	return result;
 }
 
 /* Each argument that must be 0 is 1 in turn. Returns the first result that is not EINVAL. */
@@ -437,12 +577,17 @@ static long refuse_prctl(int option, int first)
 static __attribute__((noinline)) long do_refusal(const struct thread *self)
 {
 	static const struct call enabling = { .type = CALL_MTE_STATE, .enable = 1 };
+	char path[TEXT_SIZE];
 
 	switch (self->call.of) {
 	case ARG_OF_SET_ARGUMENTS:
 		return refuse_prctl(PR_SET_TAGGED_ADDR_CTRL, 3);
 	case ARG_OF_GET_ARGUMENTS:
 		return refuse_prctl(PR_GET_TAGGED_ADDR_CTRL, 2);
+	case ARG_OF_UNKNOWN_BIT:
+		return sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE | 1UL << 63);
+	case ARG_OF_PREFERENCE:
+		return ask_helper_with(&enabling, preference_path(path, 0), "synchronous");
 	case ARG_OF_DISABLED_ABI:
 		return ask_helper_with(&enabling, TAGGED_ADDR_DISABLED, "1");
 	default:

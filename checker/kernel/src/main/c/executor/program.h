@@ -28,14 +28,6 @@ static void become(struct thread *self)
 	self->tid = sys(gettid, 0);
 }
 
-/* Does nothing if there is no such CPU. */
-static void move_to_cpu(int cpu)
-{
-	u64 mask = 1 << cpu;
-
-	sys(sched_setaffinity, 0, sizeof(mask), &mask);
-}
-
 /* Call 0 is the setup. The result lasts until the thread's next message. */
 static const struct call *fetch(struct thread *self, int index)
 {

@@ -241,6 +241,14 @@ static void spin_until(long time)
 		             : "+r"(left));
 }
 
+/* Does nothing if there is no such CPU. */
+static void move_to_cpu(int cpu)
+{
+	u64 mask = 1 << cpu;
+
+	sys(sched_setaffinity, 0, sizeof(mask), &mask);
+}
+
 static void post(int *event)
 {
 	__atomic_store_n(event, 1, __ATOMIC_RELEASE);

@@ -538,6 +538,35 @@ static void commit_memory(void)
 	echo(VM "overcommit_memory", "%d", (int)policy);
 }
 
+static const char *const preferences[] = { [ARG_PREFERRED_ASYNC] = "async\n",
+	                                   [ARG_PREFERRED_SYNC] = "sync\n",
+	                                   [ARG_PREFERRED_ASYMM] = "asymm\n" };
+/* Before the user's settings. */
+static int boot_preference;
+
+static char *preference_path(char path[TEXT_SIZE], int of_first_cpu)
+{
+	int cpu = 0;
+
+	if (!of_first_cpu)
+		sys(getcpu, &cpu);
+	format(path, "/sys/devices/system/cpu/cpu%d/mte_tcf_preferred", cpu);
+	return path;
+}
+
+/* The preferred tag check mode of this CPU, or 0. */
+static int read_preference(void)
+{
+	char path[TEXT_SIZE], text[16] = {};
+	int fd = open(preference_path(path, 0), O_RDONLY), mode = ARG_PREFERRED_ASYMM;
+
+	sys(read, fd, text, sizeof(text) - 1);
+	sys(close, fd);
+	while (mode && !same_text(text, preferences[mode]))
+		mode--;
+	return mode;
+}
+
 static void apply_user_settings(struct thread *self)
 {
 	const struct setting *setting = &self->message.setting;
@@ -642,6 +671,7 @@ static void prepare_system(void)
 	sys(mkdirat, AT_FDCWD, CGROUP, 0755);
 	sys(mkdirat, AT_FDCWD, OTHER_CGROUPS, 0755);
 	echo(OTHER_CGROUPS "cgroup.subtree_control", "+memory");
+	boot_preference = read_preference();
 	apply_user_settings(&shared->init);
 	mount("/dev/loop3", "/disk", "ext4");
 	mount("/dev/loop4", "/large-blocks", "ext4");

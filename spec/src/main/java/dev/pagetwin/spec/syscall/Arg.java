@@ -44,22 +44,28 @@ public enum Arg {
     INCLUDE("the include mask, with one bit for each tag", 0, (1 << Content.TAGS) - 1),
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
-    /** In {@code switch} a thread with other settings runs. With {@code ptrace} a tracer sets them, in place of prctl(). */
+    /**
+     * In {@code switch} a thread with other settings runs, and in {@code preempt} it does so after an interrupt. {@code move}
+     * goes to the CPU that has the preference. With {@code ptrace} a tracer makes the settings, in place of prctl().
+     */
     ACROSS(
             "what comes between the settings and the observation",
-            "nothing switch clone fork exec handler sigreturn ptrace"),
+            "nothing switch preempt move clone fork exec handler sigreturn ptrace"),
     SHOW(
             "what is returned, by default PR_GET_TAGGED_ADDR_CTRL",
-            "control regset tco generated-tags initial-tags hwcap"),
+            "control regset tco generated-tags initial-tags hwcap async-faults preferred boot-preferred"),
     BY("the access, by default a load; the kernel's are write() and read()", "load store kernel-load kernel-store"),
+    AMID("the kernel's access is in the middle of a buffer whose other tags match"),
     SIGSEGV("how the thread takes SIGSEGV; tag-bits is SA_EXPOSE_TAGBITS", "handled tag-bits blocked ignored"),
     IN(
             "where the pointer goes, by default to mprotect()",
-            "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"),
+            "mprotect madvise mlock msync mincore munmap mremap mremap-to mmap brk uffd-range uffd-dst"
+                    + " mmap-hint shmat shmdt"),
     OF(
             "what is wrong, by default the unused arguments of prctl()",
             "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
-                    + " peek-buffer poke-buffer iovec"),
+                    + " peek-buffer poke-buffer peek-short poke-short kernel-buffer iovec read-only-iovec"
+                    + " undumpable unknown-bit preference"),
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     WALK(

@@ -16,20 +16,29 @@ public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
     public static final int MEMORY_TAG = 1;
 
+    /** The tags for which a short buffer of {@code mte.refusal} has room. */
+    public static final int SHORT_BUFFER = 5;
+
     private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3;
 
     /** The tracer reads the register set before any event. Only a new program is sure to have its initial mappings. */
     static final Rule STATE = returning(ThreadAbi::state)
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"));
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "async-faults") || call.is(Arg.CHECKS, "async"))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "preferred") || call.has(Arg.PREFERRED))
+            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
 
     /** The user may have set any preferred mode. */
     static final Rule ACCESS = judging(ThreadAbi::judgeAccess)
-            .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED));
+            .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
+            .limitedTo(
+                    (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
 
     /** Returns 1 if the system call has acted on the address. The arguments that could make an alias take no tag. */
     static final Rule POINTER = returning(call -> switch (call.word(Arg.IN)) {
-        case "brk", "mmap", "mremap-to", "uffd-range", "uffd-dst" -> call.has(Arg.TAG) ? 0 : 1;
+        case "brk", "mmap", "mmap-hint", "mremap-to", "shmat", "shmdt", "uffd-range", "uffd-dst" ->
+            call.has(Arg.TAG) ? 0 : 1;
         default -> 1;
     });
 
@@ -72,6 +81,10 @@ public final class ThreadAbi {
             case "generated-tags" -> Math.max(now.get(Arg.INCLUDE), 1);
             case "initial-tags" -> 0;
             case "hwcap" -> 1;
+            // The thread stores through a wrong tag right before the event. It gets one signal, and nobody else any.
+            case "async-faults" -> call.has(Arg.TCO) ? 0 : 1;
+            case "preferred" -> call.get(Arg.PREFERRED);
+            case "boot-preferred" -> Arg.PREFERRED.parse("async");
             default -> throw new IllegalArgumentException(call.toString());
         };
     }
@@ -118,10 +131,11 @@ public final class ThreadAbi {
         }
         String error = switch (of) {
             case "peek-hole", "poke-hole", "peek-untagged", "poke-untagged" -> "EIO";
-            case "peek-buffer", "poke-buffer", "iovec" -> "EFAULT";
+            case "peek-buffer", "poke-buffer", "kernel-buffer", "iovec", "read-only-iovec" -> "EFAULT";
+            case "undumpable" -> "EPERM";
             default -> "EINVAL";
         };
-        return Rule.returns(Errno.result(error), memory, seen);
+        return Rule.returns(of.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
     }
 
     static long bits(Effect... effects) {

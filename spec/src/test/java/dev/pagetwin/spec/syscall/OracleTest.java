@@ -86,6 +86,13 @@ class OracleTest {
             mte.state include=6 show=generated-tags | returns 6 | returns 7 | WRONG_RESULT
             mte.state across=exec show=initial-tags | ok | returns 1 | WRONG_RESULT
             mte.state show=hwcap | returns 1 | ok | WRONG_RESULT
+            mte.state checks=async show=async-faults across=exec | returns 1 | ok | WRONG_RESULT
+            mte.state checks=async show=async-faults tco=yes | ok | returns 1 | WRONG_RESULT
+            mte.state show=preferred preferred=sync | returns 2 | returns 1 | WRONG_RESULT
+            mte.state show=boot-preferred | returns 1 | returns 2 | WRONG_RESULT
+            mte.pointer in=shmat tag=2 | ok | returns 1 | WRONG_RESULT
+            mte.refusal of=poke-short | returns 5 | returns -14 | WRONG_RESULT
+            mte.refusal of=undumpable | returns -1 | ok | WRONG_RESULT
             mte.access | returns 1 | ok | WRONG_RESULT
             mte.pointer in=mremap tag=2 | returns 1 | ok | WRONG_RESULT
             mte.pointer in=mremap-to tag=2 | ok | returns 1 | WRONG_RESULT

@@ -46,6 +46,7 @@ public final class Feature implements Comparable<Feature> {
                     word(Arg.SWAP, "zram-backed")),
             MTE,
             of("asymmetric tag checks", "mte.access preferred=asymm", word(Arg.PREFERRED, "asymm")),
+            of("System V shared memory", "mte.pointer in=shmat", word(Arg.IN, "shmat", "shmdt")),
             MTHP,
             THP,
             of("contpte hugetlb", "setup hugetlb=CONT; mmap", use -> use.order(Arg.HUGETLB) < 0),

@@ -243,6 +243,7 @@ public final class Protocol {
                         "GRANULES = " + Content.GRANULES,
                         "TAGS = " + Content.TAGS,
                         "MEMORY_TAG = " + ThreadAbi.MEMORY_TAG,
+                        "SHORT_BUFFER = " + ThreadAbi.SHORT_BUFFER,
                         "TORN = " + Content.TORN,
                         "COPIED = " + Content.COPIED,
                         "NOISE = " + Content.NOISE,
