@@ -24,7 +24,7 @@ struct helper {
 	volatile int preempted;
 };
 
-static u64 hwcap2;
+static u64 hwcap2, hwcap3;
 
 /* Does not return. */
 static void answer(long result)
@@ -50,7 +50,8 @@ static struct helper *this_helper(void)
 
 static u64 control_word(const struct call *call)
 {
-	return call->enable | call->checks << PR_MTE_TCF_SHIFT | call->include << PR_MTE_TAG_SHIFT;
+	return call->enable | call->checks << PR_MTE_TCF_SHIFT | call->include << PR_MTE_TAG_SHIFT |
+	       call->store_only * PR_MTE_STORE_ONLY;
 }
 
 static void set_tco(u64 on)
@@ -63,6 +64,7 @@ static void take_other_settings(const struct call *call)
 {
 	struct call other = { .enable = !call->enable,
 		              .checks = call->checks ? ARG_CHECKS_NONE : ARG_CHECKS_SYNC,
+		              .store_only = !call->store_only && hwcap3 & HWCAP3_MTE_STORE_ONLY,
 		              .include = (u16)~call->include };
 
 	or_answer(sys(prctl, PR_SET_TAGGED_ADDR_CTRL, control_word(&other)));
@@ -574,6 +576,15 @@ static long refuse_prctl(int option, int first)
 	return result;
 }
 
+/* With the hwcap, returns whether the prctl has succeeded. */
+static long try_store_only(void)
+{
+	long result = sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_MTE_STORE_ONLY);
+
+	sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE);
+	return hwcap3 & HWCAP3_MTE_STORE_ONLY ? !result : result;
+}
+
 static __attribute__((noinline)) long do_refusal(const struct thread *self)
 {
 	static const struct call enabling = { .type = CALL_MTE_STATE, .enable = 1 };
@@ -584,6 +595,8 @@ static __attribute__((noinline)) long do_refusal(const struct thread *self)
 		return refuse_prctl(PR_SET_TAGGED_ADDR_CTRL, 3);
 	case ARG_OF_GET_ARGUMENTS:
 		return refuse_prctl(PR_GET_TAGGED_ADDR_CTRL, 2);
+	case ARG_OF_STORE_ONLY:
+		return try_store_only();
 	case ARG_OF_UNKNOWN_BIT:
 		return sys(prctl, PR_SET_TAGGED_ADDR_CTRL, PR_TAGGED_ADDR_ENABLE | 1UL << 63);
 	case ARG_OF_PREFERENCE:

@@ -394,6 +394,7 @@ static struct thread *initialize(u64 *stack)
 
 	page_size = auxiliary_value(stack, AT_PAGESZ);
 	hwcap2 = auxiliary_value(stack, AT_HWCAP2);
+	hwcap3 = auxiliary_value(stack, AT_HWCAP3);
 	if (same_text((char *)stack[1], HELPER_NAME))
 		continue_after_exec();
 	if (sys(getpid, 0) != 1) {

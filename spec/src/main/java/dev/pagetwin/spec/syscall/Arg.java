@@ -41,6 +41,7 @@ public enum Arg {
                     + " logging no-mte late-mte file-slot"),
     ENABLE("PR_TAGGED_ADDR_ENABLE"),
     CHECKS("the tag check modes that the thread asks for", "none sync async both"),
+    STORE_ONLY("PR_MTE_STORE_ONLY"),
     INCLUDE("the include mask, with one bit for each tag", 0, (1 << Content.TAGS) - 1),
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
@@ -65,7 +66,7 @@ public enum Arg {
             "what is wrong, by default the unused arguments of prctl()",
             "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
                     + " peek-buffer poke-buffer peek-short poke-short kernel-buffer iovec read-only-iovec"
-                    + " undumpable unknown-bit preference"),
+                    + " undumpable unknown-bit preference store-only"),
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     WALK(

@@ -89,8 +89,12 @@ public enum CallType {
     UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
     UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.KILLABLE, CallFlag.FILLS),
 
-    MTE_STATE("mte.state enable checks include tco preferred across show", ThreadAbi.STATE, CallFlag.alone()),
-    MTE_ACCESS("mte.access enable checks tco preferred across by amid tag sigsegv", ThreadAbi.ACCESS, CallFlag.alone()),
+    MTE_STATE(
+            "mte.state enable checks store-only include tco preferred across show", ThreadAbi.STATE, CallFlag.alone()),
+    MTE_ACCESS(
+            "mte.access enable checks store-only tco preferred across by amid tag sigsegv",
+            ThreadAbi.ACCESS,
+            CallFlag.alone()),
     MTE_POINTER("mte.pointer enable in tag", ThreadAbi.POINTER, CallFlag.alone()),
     GUEST_REFUSAL("guest.refusal flaw", Guests.REFUSAL, CallFlag.alone()),
     MTE_REFUSAL("mte.refusal of", ThreadAbi.REFUSAL, CallFlag.alone()),

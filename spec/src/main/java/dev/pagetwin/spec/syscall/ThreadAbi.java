@@ -19,7 +19,7 @@ public final class ThreadAbi {
     /** The tags for which a short buffer of {@code mte.refusal} has room. */
     public static final int SHORT_BUFFER = 5;
 
-    private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3;
+    private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3, PR_MTE_STORE_ONLY_SHIFT = 19;
 
     /** The tracer reads the register set before any event. Only a new program is sure to have its initial mappings. */
     static final Rule STATE = returning(ThreadAbi::state)
@@ -75,7 +75,8 @@ public final class ThreadAbi {
             case "control", "regset" ->
                 now.get(Arg.ENABLE)
                         | now.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
-                        | now.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT;
+                        | now.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
+                        | now.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
             case "tco" -> now.get(Arg.TCO);
             // An empty mask gives tag 0.
             case "generated-tags" -> Math.max(now.get(Arg.INCLUDE), 1);
@@ -91,6 +92,9 @@ public final class ThreadAbi {
 
     /** How an access is checked: none, sync or async ({@code mte_update_sctlr_user}). */
     private static String mode(Call now, boolean writes) {
+        if (now.has(Arg.STORE_ONLY) && !writes) {
+            return "none";
+        }
         String mode = now.word(now.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
         return !mode.equals("asymm") ? mode : writes ? "async" : "sync";
     }
@@ -127,6 +131,10 @@ public final class ThreadAbi {
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String of = call.word(Arg.OF);
         if (of.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {
+            return memory;
+        }
+        // A kernel that announces the mode in HWCAP3 must accept it, and then the result is 1.
+        if (of.equals("store-only") && seen.result() == 1) {
             return memory;
         }
         String error = switch (of) {

@@ -93,6 +93,9 @@ class OracleTest {
             mte.pointer in=shmat tag=2 | ok | returns 1 | WRONG_RESULT
             mte.refusal of=poke-short | returns 5 | returns -14 | WRONG_RESULT
             mte.refusal of=undumpable | returns -1 | ok | WRONG_RESULT
+            mte.state store-only=yes across=fork | returns 524288 | ok | WRONG_RESULT
+            mte.state store-only=yes across=exec | ok | returns 524288 | WRONG_RESULT
+            mte.refusal of=store-only | returns -22, returns 1 | ok | WRONG_RESULT
             mte.access | returns 1 | ok | WRONG_RESULT
             mte.pointer in=mremap tag=2 | returns 1 | ok | WRONG_RESULT
             mte.pointer in=mremap-to tag=2 | ok | returns 1 | WRONG_RESULT

@@ -30,6 +30,10 @@ class ThreadAbiTest {
             checks=both preferred=asymm by=store          | ACCESS + SEGV_MTEAERR + NULL_SI_ADDR
             checks=sync tco=yes across=sigreturn          | ACCESS
             checks=sync tco=yes across=handler            | SEGV_MTESERR + SI_ADDR
+            checks=sync store-only=yes                    | ACCESS
+            checks=sync store-only=yes by=store           | SEGV_MTESERR + SI_ADDR
+            checks=sync store-only=yes by=kernel-load     | ACCESS
+            checks=sync store-only=yes by=kernel-store    | EFAULT
             checks=sync across=exec                       | ACCESS
             checks=sync tco=yes by=kernel-store           | EFAULT
             checks=async by=kernel-load                   | ACCESS

@@ -46,6 +46,7 @@ public final class Feature implements Comparable<Feature> {
                     word(Arg.SWAP, "zram-backed")),
             MTE,
             of("asymmetric tag checks", "mte.access preferred=asymm", word(Arg.PREFERRED, "asymm")),
+            of("store-only tag checks", "mte.state store-only=yes", arg(Arg.STORE_ONLY)),
             of("System V shared memory", "mte.pointer in=shmat", word(Arg.IN, "shmat", "shmdt")),
             MTHP,
             THP,

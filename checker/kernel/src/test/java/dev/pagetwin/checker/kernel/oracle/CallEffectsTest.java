@@ -37,6 +37,7 @@ class CallEffectsTest {
     private static final String MISSING = """
             6.1 6.12 7.3 | allocation failures
             6.1 6.12 7.3 | I/O errors
+            6.1 6.12 7.3 | store-only tag checks
             6.1      7.3 | leaving userfaultfd WP mode
             6.1 6.12     | PROT_MTE on hugetlb
             6.1 6.12     | KVM guests on hugetlb
