@@ -270,7 +270,10 @@ class CommandsTest {
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
         assertThat(list("promises")).hasSize(Promise.ALL.size());
         assertThat(Ran.of("list", "promises").words())
-                .contains("exec ThreadAbi.STATE abi.exec", "core-files NOT CHECKED");
+                .contains(
+                        "exec ThreadAbi.STATE abi.exec",
+                        "store-only ThreadAbi.ACCESS abi.store-only",
+                        "lacks FEAT_MTE_STORE_ONLY");
         assertThat(list("ops")).hasSize(Ops.KINDS.size());
         assertThat(list("invariants")).hasSizeGreaterThan(Invariants.ALL.size() + Monitors.ALL.size());
         assertThat(Ran.of("list", "invariants").words())

@@ -47,7 +47,6 @@ public final class Feature implements Comparable<Feature> {
             MTE,
             of("asymmetric tag checks", "mte.access preferred=asymm", word(Arg.PREFERRED, "asymm")),
             of("store-only tag checks", "mte.state store-only=yes", arg(Arg.STORE_ONLY)),
-            of("System V shared memory", "mte.pointer in=shmat", word(Arg.IN, "shmat", "shmdt")),
             MTHP,
             THP,
             of("contpte hugetlb", "setup hugetlb=CONT; mmap", use -> use.order(Arg.HUGETLB) < 0),
@@ -85,6 +84,7 @@ public final class Feature implements Comparable<Feature> {
                     "setup pages=HUGE order=PMD file=text unchecked=yes;"
                             + " mmap len=HUGE map=private prot=ro populate=yes; collapse len=HUGE",
                     word(Arg.FILE, "text")),
+            of("System V shared memory", "mte.pointer in=shmat", word(Arg.IN, "shmat", "shmdt")),
             MEMCG,
             of("MGLRU", "setup mglru=yes; mmap", arg(Arg.MGLRU)),
             FAIL_NTH,
