@@ -127,6 +127,15 @@ static void cpus_are_told_apart_by_their_own_data(void)
 	}
 }
 
+static void a_swap_entry_is_reported_when_it_comes_and_goes(void)
+{
+	event_count = 0;
+	change(RAM_BASE + 11 * PAGE, PAGE, 0);
+	change(RAM_BASE + 11 * PAGE, 0, 0);
+	EXPECT(event_count == 2 && events[1].type == EVENT_PLACEHOLDER && events[0].now &&
+	       !events[1].now);
+}
+
 static void an_address_space_ends_with_its_last_entry(void)
 {
 	u64 roots[] = { RAM_BASE + 10 * PAGE, RAM_BASE + 2 * PAGE };
@@ -154,11 +163,14 @@ static void only_calls_that_revoke_access_are_reported(void)
 {
 	enum {
 		MUNMAP = 215,
+		MREMAP = 216,
 		MPROTECT = 226,
 		MADVISE = 233
 	};
 
 	EXPECT(system_call(MUNMAP, 3) == 1 && events[0].atomic && events[0].address == PAGE);
+	registers[X0 + 1] = PAGE;
+	EXPECT(system_call(MREMAP, 0) == 1 && !events[0].now);
 	EXPECT(system_call(MPROTECT, 0) == 1 && events[0].atomic);
 	EXPECT(system_call(MPROTECT, 1 /* read */) == 1 && !events[0].atomic);
 	EXPECT(system_call(MPROTECT, 3 /* and write */) == 0);
@@ -191,6 +203,7 @@ int main(void)
 	a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged();
 	a_table_that_moves_takes_its_entries_from_the_old_place();
 	cpus_are_told_apart_by_their_own_data();
+	a_swap_entry_is_reported_when_it_comes_and_goes();
 	an_address_space_ends_with_its_last_entry();
 	only_calls_that_revoke_access_are_reported();
 	only_the_first_barrier_after_tags_is_reported();

@@ -31,6 +31,7 @@ enum {
 	/* Kernel stacks are at least this large and aligned, and no more of one is used. */
 	STACK_BITS = 14,
 	TAG_BITS = 8,
+	MAX_ERRNO = 4095,
 	TCR_ASID_IN_TTBR1 = 1 << 22
 };
 /* In the lowest bit of the address of a store instruction. */
@@ -216,6 +217,19 @@ static void report_store(const struct table *table, u64 index, u64 was, u64 now,
 	record(&event);
 }
 
+static void report_placeholder(const struct table *table, u64 index, u64 now)
+{
+	struct event event = origin;
+
+	event.type = EVENT_PLACEHOLDER;
+	event.thread = current_thread();
+	event.shift = table->shift;
+	event.asid = state->tables[table->root].asid;
+	event.address = va_of(table, index);
+	event.now = now;
+	record(&event);
+}
+
 /* The table below an entry. hugetlb may share one, and it then belongs to the last that linked it.
  */
 static struct table *below(const struct table *table, u64 index, u64 descriptor)
@@ -359,6 +373,8 @@ static void change(u64 address, u64 now, int atomic)
 	state_stored(va_of(table, index), table->shift == page_bits ? was : 0);
 	if ((was | now) & PTE_VALID)
 		report_store(table, index, was, now, atomic);
+	else if (table->shift == page_bits)
+		report_placeholder(table, index, now);
 	if (is_link(table, was) && is_link(table, now) && output_of(was) == output_of(now))
 		return;
 	child = below(table, index, was);
@@ -627,6 +643,7 @@ static void on_svc(unsigned int cpu, void *unused)
 {
 	enum {
 		MUNMAP = 215,
+		MREMAP = 216,
 		MPROTECT = 226,
 		MADVISE = 233
 	};
@@ -640,7 +657,8 @@ static void on_svc(unsigned int cpu, void *unused)
 		DONTNEED_LOCKED = 24
 	};
 	u32 number = read_register(X0 + 8), how = read_register(X0 + 2);
-	int reads = number == MUNMAP || (number == MPROTECT && !(how & ANY_ACCESS)) ||
+	int reads = number == MUNMAP || number == MREMAP ||
+	            (number == MPROTECT && !(how & ANY_ACCESS)) ||
 	            (number == MADVISE && (how == DONTNEED || how == DONTNEED_LOCKED));
 	int writes = (number == MPROTECT && !(how & WRITE)) || (number == MADVISE && how == FREE);
 
@@ -650,7 +668,8 @@ static void on_svc(unsigned int cpu, void *unused)
 	origin.type = EVENT_REVOKE;
 	origin.asid = state->asids[origin.cpu];
 	origin.address = read_register(X0) << TAG_BITS >> TAG_BITS;
-	origin.now = read_register(X0 + 1);
+	/* mremap may leave its range in place, so only the entries that it removes count. */
+	origin.now = number == MREMAP ? 0 : read_register(X0 + 1);
 	origin.atomic = reads;
 	state->revoking[origin.cpu] = origin;
 }
@@ -677,7 +696,7 @@ static void on_eret(unsigned int cpu, void *unused)
 		enter_address_space(current_cpu());
 	begin(0);
 	origin.type = EVENT_RETURN;
-	origin.now = read_register(X0) != 0;
+	origin.now = read_register(X0) >= -(u64)MAX_ERRNO;
 	origin.asid = state->asids[origin.cpu];
 	origin.thread = current_thread();
 	record(&origin);

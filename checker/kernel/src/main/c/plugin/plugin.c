@@ -38,7 +38,8 @@ enum {
 	BOOT_PROGRESS_BLOCKS = 200,
 	CONTEXTS = 1024,
 	CONTEXT_FRAMES = 5,
-	POINTS_PER_CONTEXT = 2
+	POINTS_PER_CONTEXT = 2,
+	HELD_TURNS = 32
 };
 
 #define MSR_TTBR1 0xd5182020
@@ -93,6 +94,14 @@ static int awaits_interrupt;
 static u64 vector_time;
 /* How often the profiled call was in each context. A loop would repeat one many times. */
 static u8 visits[CONTEXTS];
+
+/* For a racing call with resume_flush. No timer of the guest can stop a CPU under a spinlock. */
+static struct race {
+	void *racer;
+	int call, flushes_left, invalidating;
+	/* How many more turns the CPU that is to wait gives away. The other may need its lock. */
+	int turns;
+} race;
 
 static void emit_page_tables(const struct tables *tables, const struct message *message)
 {
@@ -178,6 +187,7 @@ static void finish_request(int type, const void *payload, int size)
 	earlier_work += work;
 	work = 0;
 	begun_call = NO_CALL;
+	race = (struct race){};
 	state_forget();
 	hibernating = patience = 0;
 	hooks_clear();
@@ -248,6 +258,10 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 		hibernating = calls[message->index % MAX_CALLS].type == CALL_HIBERNATE;
 		patience = hibernating ? HIBERNATION_PERIODS : 0;
 		hooks_begin_call(begun_call);
+		if (cpus > 1 && !lacking && begun_call < request.calls &&
+		    calls[begun_call].resume_flush)
+			race = (struct race){ running_cpu(), begun_call,
+				              calls[begun_call].resume_flush, .turns = HELD_TURNS };
 		cost_before = cost;
 		cost_before.instructions = work;
 		if (!request.profile)
@@ -268,6 +282,8 @@ static void answer(unsigned int cpu, const struct tables *tables, struct message
 			emit(message->type, message->index, message->text, message->size);
 		if (message->type == MESSAGE_RESULT) {
 			footprint_emit(begun_call);
+			if (message->index == (u32)race.call)
+				race = (struct race){};
 			hooks_end_call(message->index);
 			emit_cost(message->index);
 			emit_coverage(message->index);
@@ -427,6 +443,31 @@ static void on_interrupt(unsigned int cpu, void *unused)
 static void on_invalidation(unsigned int cpu, void *unused)
 {
 	cost.invalidations++;
+	race.invalidating |= race.flushes_left && running_cpu() == race.racer;
+}
+
+/* The first thread waits until the racer is at its flush, and then the racer waits. */
+static void wait_for_turn(void *host_pc)
+{
+	if (race.turns && (running_cpu() == race.racer) == !race.flushes_left) {
+		race.turns--;
+		pass_turn(host_pc);
+	}
+}
+
+static int is_full_dsb(u32 instruction)
+{
+	return (instruction & 0xfffff3ff) == 0xd503339f;
+}
+
+static void on_full_dsb(unsigned int cpu, void *unused)
+{
+	if (!race.invalidating || running_cpu() != race.racer)
+		return;
+	race.invalidating = 0;
+	if (!--race.flushes_left)
+		race.turns = HELD_TURNS;
+	wait_for_turn(__builtin_return_address(0));
 }
 
 /* Whether another thread may find something new after this instruction. Locks are dropped by a
@@ -463,6 +504,7 @@ static void on_kernel_block(unsigned int cpu, void *data)
 {
 	const struct block *block = data;
 
+	wait_for_turn(__builtin_return_address(0));
 	if (!counters->ran[block - blocks])
 		on_first_run(cpu, data);
 	on_user_block(cpu, (void *)(u64)block->count);
@@ -604,6 +646,9 @@ static void on_translate(void *block, void *unused)
 			qemu_plugin_register_vcpu_insn_exec_cb(
 				instruction, is_tlbi(word) ? on_invalidation : on_interrupt,
 				NO_REGISTERS, NULL);
+		if (record && cpus > 1 && is_full_dsb(word))
+			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_full_dsb,
+			                                       READS_REGISTERS, NULL);
 		if (record && !i && may_be_interrupt_vector(address, word))
 			qemu_plugin_register_vcpu_insn_exec_cb(instruction, on_vector,
 			                                       READS_REGISTERS, (void *)(u64)count);

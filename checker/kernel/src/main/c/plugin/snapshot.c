@@ -29,6 +29,7 @@
 	X(void *, qemu_get_cpu, (int index))                                                     \
 	X(void, async_run_on_cpu, (void *cpu, void (*work)(void *cpu, u64 data), u64 data))      \
 	X(void, cpu_loop_exit_restore, (void *cpu, void *host_pc))                               \
+	X(void, cpu_exit, (void *cpu))                                                           \
 	X(void, tlb_destroy, (void *cpu))                                                        \
 	X(void, tlb_init, (void *cpu))                                                           \
 	X(void, tlb_flush, (void *cpu))                                                          \
@@ -189,6 +190,8 @@ const char *snapshot_prepare(void)
 	if (!&name)                 \
 		return "the symbol " #name;
 	INTERNALS(REQUIRE)
+	if (!dlsym(RTLD_DEFAULT, "current_cpu"))
+		return "the symbol current_cpu";
 	clock_size = size_of_symbol(timers_state);
 	if (!clock_size || clock_size > MAX_CLOCK_SIZE)
 		return "a timers_state of the usual size";
@@ -505,6 +508,21 @@ static __attribute__((noreturn)) void leave_guest(int cpu, void (*work)(void *, 
 	async_run_on_cpu(qemu_get_cpu(cpu), work, snapshot);
 	cpu_loop_exit_restore(qemu_get_cpu(cpu), host_pc);
 	__builtin_unreachable();
+}
+
+void *running_cpu(void)
+{
+	/* It is thread-local, and one thread runs all CPUs. */
+	static void **current;
+
+	current = current ?: dlsym(RTLD_DEFAULT, "current_cpu");
+	return *current;
+}
+
+void pass_turn(void *host_pc)
+{
+	cpu_exit(running_cpu());
+	cpu_loop_exit_restore(running_cpu(), host_pc);
 }
 
 void snapshot_save(int cpu, int snapshot, void *host_pc)

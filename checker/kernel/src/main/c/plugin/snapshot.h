@@ -37,6 +37,13 @@ void snapshot_fill_tags(int tag);
 /* Clears the tags of each page that has others than STALE_TAG. Only after the first save. */
 void snapshot_clear_tags(void);
 
+/* The number that a callback gets may be that of the CPU which has translated its block. */
+void *running_cpu(void);
+
+/* Lets the next CPU run, before the instruction whose callback returns to host_pc. It does not
+ * return, and that callback comes again. */
+void pass_turn(void *host_pc);
+
 /* Saves the state before the instruction whose callback returns to host_pc. That instruction then
  * runs again. The initial state is saved first, and once. */
 void snapshot_save(int cpu, int snapshot, void *host_pc) __attribute__((noreturn));

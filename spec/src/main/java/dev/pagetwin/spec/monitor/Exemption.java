@@ -6,7 +6,8 @@ public enum Exemption {
     SPURIOUS_FAULT,
     /**
      * A thread may fill a PTE that another has cleared and has yet to flush. The old frame stays allocated until then,
-     * and the other thread must still flush. It ends where a call revokes the access: see {@link
+     * and the other thread must still flush. It does not cover a copy of a page that a TLB may still write to, as after
+     * swap or migration, since those writes would be lost. It ends where a call revokes the access: see {@link
      * MmuRule#OWED_FLUSH_IS_AWAITED}. Source: {@code struct mmu_gather}, {@code flush_tlb_batched_pending}.
      */
     DEFERRED_FLUSH,

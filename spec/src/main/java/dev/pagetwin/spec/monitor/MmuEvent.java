@@ -32,6 +32,9 @@ public sealed interface MmuEvent {
         }
     }
 
+    /** An invalid PTE has got a value, such as a swap entry, or has become empty. */
+    record Placeholder(Entry entry, boolean set, long thread) implements MmuEvent {}
+
     /**
      * A {@code TLBI}.
      *
@@ -67,7 +70,8 @@ public sealed interface MmuEvent {
     record Ordered() implements MmuEvent {}
 
     /**
-     * A thread began a system call. If that succeeds, no write may go through the old translations of some pages.
+     * A thread began a system call. If that succeeds, no write may go through the old translations of some pages,
+     * nor through those of the PTEs whose {@link Placeholder} it removes.
      *
      * @param end exclusive
      * @param reads whether no read may either

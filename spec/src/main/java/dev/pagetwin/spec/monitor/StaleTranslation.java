@@ -22,6 +22,9 @@ final class StaleTranslation {
     @Nullable
     Stored setAgain;
 
+    /** Whether its thread has put a swap or migration entry in its place, so that the page's contents live on. */
+    boolean contentsKept;
+
     /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
     private int orderedOn;
 
@@ -107,11 +110,21 @@ final class StaleTranslation {
     boolean isRevokedBy(MmuEvent.Revoking call) {
         Entry entry = store.entry();
         return store.now() == null
+                && entry.asid() == call.asid()
                 && entry.pages() == 1
                 && call.first() <= entry.page()
                 && entry.page() < call.end()
-                && held.user()
-                && (call.reads() || held.dirty());
+                && defies(call);
+    }
+
+    boolean defies(MmuEvent.Revoking call) {
+        return held.user() && (call.reads() || held.dirty());
+    }
+
+    /** The condition of {@link Exemption#DEFERRED_FLUSH}. */
+    boolean mayOutlast(Stored fill, Descriptor made) {
+        boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), made);
+        return store.thread() != fill.thread() && store.now() == null && !losesWrites;
     }
 
     /** Whether both map the same memory, in pieces of another size. */

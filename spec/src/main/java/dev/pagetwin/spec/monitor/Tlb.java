@@ -34,8 +34,11 @@ final class Tlb {
 
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** By thread: what other threads had yet to flush when its call began, and that call revokes. */
-    private final Map<Long, Set<StaleTranslation>> awaited = new HashMap<>();
+    /** A call that revokes access, and the flushes of other threads that it relies on. */
+    private record Awaited(MmuEvent.Revoking call, Set<StaleTranslation> owed) {}
+
+    /** By thread. */
+    private final Map<Long, Awaited> awaited = new HashMap<>();
 
     /** By ASID. These count once their address space shows that it lives: it runs again, or that address is flushed after all. */
     private final Map<Integer, List<Breach>> ifAlive = new LinkedHashMap<>();
@@ -58,7 +61,10 @@ final class Tlb {
         } else if (event instanceof MmuEvent.Recycled pages) {
             reuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof MmuEvent.Revoking call) {
-            awaited.put(call.thread(), Set.copyOf(staleIn(call.asid(), one -> one.isRevokedBy(call))));
+            List<StaleTranslation> owed = staleIn(call.asid(), one -> one.isRevokedBy(call));
+            awaited.put(call.thread(), new Awaited(call, new HashSet<>(owed)));
+        } else if (event instanceof MmuEvent.Placeholder change) {
+            replace(change);
         } else if (event instanceof Returned back) {
             endCall(back);
             leaveKernel(back);
@@ -79,8 +85,7 @@ final class Tlb {
             owing.add(store.thread());
         }
         if (now != null) {
-            StaleTranslations space = stale.get(store.entry().asid());
-            List<StaleTranslation> near = space == null ? List.of() : space.near(store.entry());
+            List<StaleTranslation> near = near(store.entry());
             for (StaleTranslation one : near) {
                 if (!one.restored && one.store != store && one.store.entry().equals(store.entry())) {
                     refill(one, store, now);
@@ -110,6 +115,28 @@ final class Tlb {
         }
     }
 
+    private List<StaleTranslation> near(MmuEvent.Entry entry) {
+        StaleTranslations space = stale.get(entry.asid());
+        return space == null ? List.of() : space.near(entry);
+    }
+
+    private void replace(MmuEvent.Placeholder change) {
+        Awaited by = awaited.get(change.thread());
+        for (StaleTranslation one : near(change.entry())) {
+            if (one.store.now() == null && one.store.entry().equals(change.entry())) {
+                if (one.store.thread() == change.thread()) {
+                    one.contentsKept = change.set();
+                    // A correct call flushes before it removes the entry, so the rule counts as reached here.
+                    if (by == null && awaited.values().stream().anyMatch(other -> one.isRevokedBy(other.call))) {
+                        checks.expect(MmuRule.OWED_FLUSH_IS_AWAITED, null);
+                    }
+                } else if (by != null && !change.set() && one.contentsKept && one.defies(by.call)) {
+                    by.owed.add(one);
+                }
+            }
+        }
+    }
+
     private void refill(StaleTranslation one, Stored store, Descriptor now) {
         if (!one.isSetAgainBy(store.thread(), now)) {
             one.restored = one.setAgain == null && standsFor(one.held, now);
@@ -133,9 +160,7 @@ final class Tlb {
             if (!one.restored
                     && one.conflictsWith(store.entry(), made)
                     && !(bbmLevel >= BBM_WITHOUT_ABORTS && one.differsOnlyInSize(store.entry(), made))
-                    && !(one.store.thread() != store.thread()
-                            && one.store.now() == null
-                            && checks.exempts(Exemption.DEFERRED_FLUSH))) {
+                    && !(one.mayOutlast(store, made) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
                 return one.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }
         }
@@ -159,9 +184,9 @@ final class Tlb {
     }
 
     private void endCall(Returned back) {
-        Set<StaleTranslation> owed = awaited.remove(back.thread());
-        if (owed != null && !owed.isEmpty() && back.succeeded()) {
-            List<StaleTranslation> left = staleIn(back.asid(), owed::contains);
+        Awaited by = awaited.remove(back.thread());
+        if (by != null && !by.owed.isEmpty() && back.succeeded()) {
+            List<StaleTranslation> left = staleIn(back.asid(), by.owed::contains);
             MmuRule rule = MmuRule.OWED_FLUSH_IS_AWAITED;
             checks.expect(rule, left.isEmpty() ? null : left.get(0).breach(rule, back));
         }

@@ -127,10 +127,11 @@ public enum Arg {
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
     /** The second preemption of a race. It has no effect on a call outside the second thread, or with two CPUs. */
-    RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000);
+    RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
+    RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
     /** Every call but the setup takes these. */
-    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME);
+    public static final List<Arg> COMMON = List.of(MM, FAIL_NTH, ERROR, RACE, KILL, DELAY, RESUME, RESUME_FLUSH);
 
     private final String meaning;
     private final int min;

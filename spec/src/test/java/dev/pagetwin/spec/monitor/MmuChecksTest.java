@@ -336,6 +336,30 @@ class MmuChecksTest {
     }
 
     @Test
+    void aCallThatRemovesASwapEntryCompletesItsFlush() {
+        MmuEvent move = new MmuEvent.Revoking(7, 512, 512, true, OTHER);
+        MmuEvent swapped = new MmuEvent.Placeholder(PTE, true, THREAD);
+        MmuEvent removed = new MmuEvent.Placeholder(PTE, false, OTHER);
+        Returned done = new Returned(7, OTHER);
+        assertThat(broken(move, CLEAR, swapped, removed, done)).containsExactly(MmuRule.OWED_FLUSH_IS_AWAITED);
+        assertThat(broken(move, CLEAR, swapped, removed, STORES, FLUSH, FULL, done))
+                .isEmpty();
+        assertThat(broken(move, CLEAR, swapped, new MmuEvent.Placeholder(NEIGHBOUR, false, OTHER), done))
+                .isEmpty();
+        assertThat(broken(CLEAR, swapped, removed, done)).isEmpty();
+    }
+
+    @Test
+    void noThreadMayMapACopyOfAPageThatATlbCanStillWrite() {
+        MmuEvent swapped = new MmuEvent.Placeholder(PTE, true, THREAD);
+        Stored copy = new Stored(PTE, null, page(2048, "dirty"), false, 1, OTHER);
+        assertThat(broken(CLEAR, swapped, copy)).containsExactly(MmuRule.BREAK_BEFORE_MAKE);
+        assertThat(broken(store(PTE, page(1024, "clean"), null), swapped, copy)).isEmpty();
+        assertThat(broken(CLEAR, swapped, new Stored(PTE, null, page(1024, "cont"), false, 1, OTHER)))
+                .isEmpty();
+    }
+
+    @Test
     void aBarrierComesBetweenTagsAndTheirPte() {
         Stored map = store(PTE, null, page(1024, "tagged"));
         TagsFilled tags = new TagsFilled(1024, true, THREAD);

@@ -209,6 +209,11 @@ final class LitmusParser {
                         !call.has(Arg.RESUME) || !whole(end).equals(first),
                         whole(end),
                         "resume= on a call of the second thread");
+                expect(
+                        !call.has(Arg.RESUME_FLUSH)
+                                || !whole(end).equals(first) && program.setup().has(Arg.CPUS),
+                        whole(end),
+                        "resume-flush= on a call of the second thread, after setup cpus=2");
                 end++;
             }
             expect(

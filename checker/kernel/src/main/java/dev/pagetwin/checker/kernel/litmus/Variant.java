@@ -50,7 +50,10 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
                 program.calls().stream()
                         .map(call -> call.has(Arg.KILL)
                                 ? call
-                                : call.with(Arg.RACE, 0).with(Arg.DELAY, 0).with(Arg.RESUME, 0))
+                                : call.with(Arg.RACE, 0)
+                                        .with(Arg.DELAY, 0)
+                                        .with(Arg.RESUME, 0)
+                                        .with(Arg.RESUME_FLUSH, 0))
                         .toList());
     }
 
@@ -65,7 +68,12 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
         List<Integer> order =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
         if (role > 0) {
-            calls.set(first + role, calls.get(first + role).with(Arg.RACE, 1).with(Arg.RESUME, 0));
+            calls.set(
+                    first + role,
+                    calls.get(first + role)
+                            .with(Arg.RACE, 1)
+                            .with(Arg.RESUME, 0)
+                            .with(Arg.RESUME_FLUSH, 0));
             calls.add(first + role, calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0));
             order.add(first + role, order.remove(first));
         }

@@ -69,7 +69,7 @@ public record JobResult(
      * @param outcome a hash of what the race left behind
      * @param points at how many instructions the first call can be interrupted
      */
-    public record Schedule(Race race, Reach reach, Code code, int outcome, int points) {}
+    public record Schedule(State from, Race race, Reach reach, Code code, int outcome, int points) {}
 
     /** The differences are those from the same schedule on the base. */
     public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}

@@ -30,6 +30,7 @@ public final class Statistics {
             OVERLAPPED = "schedules whose calls overlapped",
             PREEMPTED_TWICE = "schedules with two preemptions",
             ON_TWO_CPUS = "schedules on two CPUs",
+            IN_FLUSH = "schedules that stop a CPU in a TLB flush",
             RACES_COMPARED = "outcomes of races compared with the base",
             RACES_UNDECIDED = "outcomes of races that the base may not have";
 

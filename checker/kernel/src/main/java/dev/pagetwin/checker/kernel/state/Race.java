@@ -54,12 +54,24 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
+    /** The same with another {@link Arg#RESUME_FLUSH}. */
+    public Race inFlush(int nth) {
+        List<Call> timed = new ArrayList<>(calls);
+        timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));
+        return new Race(path, timed, observation, readBack, unchecked);
+    }
+
     /** The first two calls in each other's roles; null if the executor cannot run that. */
     public @Nullable Race swapped() {
         List<Call> others = List.of(
-                calls.get(1).with(Arg.RACE, 1), calls.get(0).with(Arg.RACE, 0).with(Arg.DELAY, 0));
+                calls.get(1).with(Arg.RACE, 1).with(Arg.RESUME_FLUSH, 0),
+                calls.get(0).with(Arg.RACE, 0).with(Arg.DELAY, 0));
         Race race = new Race(path, others, observation, readBack, true);
         return race.observed().defined().equals(race.observed()) ? race : null;
+    }
+
+    public int cpus() {
+        return path.setup().get(Arg.CPUS);
     }
 
     /** The number of the interrupted call, counted from 1. */

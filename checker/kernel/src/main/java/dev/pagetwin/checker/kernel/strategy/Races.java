@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -56,9 +57,18 @@ public final class Races implements Strategy {
     /** In microseconds. Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_TIME = 800;
 
+    /** Calls that find PTEs through the reverse map, and put off their flush. */
+    private static final Set<CallType> UNMAPPERS =
+            EnumSet.of(CallType.RECLAIM, CallType.PAGEOUT, CallType.MIGRATE, CallType.SPLIT);
+
+    /** Calls that must complete such a flush. */
+    private static final Set<CallType> REVOKERS =
+            EnumSet.of(CallType.MUNMAP, CallType.MPROTECT, CallType.MREMAP, CallType.DONTNEED, CallType.FREE);
+
     private final Corpus corpus;
     private final Dice dice;
     private final Agenda calls;
+    private final Agenda flushing;
     private final Tally tried = new Tally();
     private final Set<List<Object>> seen = new HashSet<>();
     private final LinkedList<Job> leakChecks = new LinkedList<>();
@@ -73,6 +83,7 @@ public final class Races implements Strategy {
     private int read;
     private int turn;
     private int samples;
+    private boolean twoCpus;
     private long possible;
 
     public Races(Corpus corpus, Dice dice) {
@@ -80,6 +91,13 @@ public final class Races implements Strategy {
         this.dice = dice;
         this.calls = new Agenda(
                 corpus, Integer.MAX_VALUE, one -> !one.idle() && !one.call().has(Arg.ERROR) && mayRace(one.move()));
+        this.flushing = new Agenda(
+                corpus,
+                Integer.MAX_VALUE,
+                one -> mayRace(one.move())
+                        && !one.call().has(Arg.ERROR)
+                        && (REVOKERS.contains(one.move().type())
+                                || UNMAPPERS.contains(one.move().type())));
     }
 
     private static boolean mayRace(Move move) {
@@ -92,6 +110,7 @@ public final class Races implements Strategy {
             case 1, 4 -> leakChecks.poll();
             case 2, 3, 6 -> comparisons.poll();
 
+            case 5 -> inFlush();
             default -> null;
         };
         Agenda.Turn next = job == null ? calls.next() : null;
@@ -101,7 +120,68 @@ public final class Races implements Strategy {
         Transition one = next.transition();
 
         int cpus = Budget.cpus(++samples, corpus.kernels().features());
+        twoCpus |= cpus > 1;
         return new Sample(one.from(), one.move(), racing(one), cpus, dice.seed());
+    }
+
+    /** Null until the guest with two CPUs is in use. */
+    private @Nullable Job inFlush() {
+        Agenda.Turn next = twoCpus ? flushing.next() : null;
+        if (next == null) {
+            return null;
+        }
+        // Most states have no PTE that reclaim can take, or that is unfolded. So plain ones come first.
+        Transition one = next.transition();
+        Stream<String> sizes = REVOKERS.contains(one.move().type()) ? Stream.of("small", "mthp") : Stream.of("contpte");
+        Stream<State> plain = sizes.map(size -> State.parse("folio=" + size))
+                .filter(state ->
+                        corpus.valid().vary(state.start(), state.start().values()) != null && !dice.oneIn(6));
+        return new InFlush(Stream.concat(plain, Stream.of(one.from())).toList(), one.move(), dice.seed());
+    }
+
+    /**
+     * On two CPUs, a call runs the patch while another is in a TLB flush: PTEs are cleared, and TLBs still hold them. On
+     * one CPU that never shows, since the flush is under a spinlock or a context switch completes it.
+     */
+    record InFlush(List<State> states, Move move, long seed) implements Job {
+        /** Takes the first state in which the call runs the patch, or the last. The flush of its other pages would hide a missing one. */
+        @Override
+        public void run(Worker worker) {
+            Part best = REVOKERS.contains(move.type()) ? Part.HEAD : Part.WHOLE;
+            for (State from : states) {
+                AddressSpace space = AddressSpace.of(worker.kernels().features(), from);
+                for (Move variant : List.of(new Move(move.call().with(Arg.MM, 0), best, move.to()), move)) {
+                    if (space != null && runsIn(worker, from, space, Sample.single(space.place(variant), 0))) {
+                        return;
+                    }
+                }
+            }
+        }
+
+        private boolean runsIn(Worker worker, State from, AddressSpace space, Call own) {
+            Move rival = REVOKERS.contains(own.type())
+                    ? Move.of(Call.of(CallType.RECLAIM), Part.WHOLE)
+                    : Move.of(Call.of(CallType.DONTNEED), Part.TAIL);
+            Call other = Sample.single(space.place(rival.with(Arg.MM, own.mm())), 1);
+            Race race = Race.of(space, 2, List.of(own, other));
+            Profile first = race == null ? null : worker.profile(race.path(), own);
+            boolean given =
+                    from.equals(states.get(states.size() - 1)) && own.equals(Sample.single(space.place(move), 0));
+            if (race == null || first == null || !given && worker.kernels().directed() && !first.runsPatch()) {
+                return false;
+            }
+            // The patch may also be on the side that owes the flush.
+            Race owing = Race.of(space, 2, List.of(other, own));
+            Dice dice = new Dice(seed);
+            boolean passed = true;
+            for (int i = 0; passed && i < 3 * SCHEDULES && !worker.spent(2 * Budget.JOB); i++) {
+                Race timed =
+                        i == 1 && owing != null ? owing : race.at(first.drawBeforePatch(dice) - worker.latency(2), 0);
+                worker.count(Statistics.IN_FLUSH, 1);
+                passed = Sample.passes(worker, from, timed.inFlush(dice.of(1, 1, 1, 1, 2, 3, 4)), first);
+            }
+            return true;
+        }
     }
 
     /**
@@ -190,10 +270,15 @@ public final class Races implements Strategy {
             Race race = untimed.at(
                     first == null ? 0 : first.draw(dice) - latency,
                     twice && second != null ? Math.max(1, second.draw(dice) - latency) : 0);
+            return passes(worker, from, race, first);
+        }
+
+        private static boolean passes(Worker worker, State from, Race race, @Nullable Profile first) {
+            boolean twice = race.calls().get(1).has(Arg.RESUME);
             Outcome outcome = worker.tested().run(race.path(), race.program());
             worker.report(List.of(), outcome, null);
             worker.count(Statistics.SCHEDULES, 1);
-            worker.count(Statistics.ON_TWO_CPUS, cpus - 1);
+            worker.count(Statistics.ON_TWO_CPUS, race.cpus() - 1);
             worker.count(Statistics.RACING + race.calls().get(1).type().text(), 1);
             Trace trace = outcome.trace();
             Trace.Completion one = trace.completion(race.first());
@@ -210,7 +295,7 @@ public final class Races implements Strategy {
                 Code ran = worker.kernels().directed() ? code.within(patch.functions()) : code;
                 int left = List.copyOf(RaceComparison.outcome(race, outcome).values())
                         .hashCode();
-                worker.result().schedules().add(new Schedule(race, reach, ran, left, first.length()));
+                worker.result().schedules().add(new Schedule(from, race, reach, ran, left, first.length()));
             }
             return outcome.failure() == null;
         }
@@ -225,7 +310,7 @@ public final class Races implements Strategy {
                 sites.addAll(one.reach().sites());
             }
         }
-        if (job instanceof Sample sample) {
+        if (!result.schedules().isEmpty()) {
             ran.or(corpus.ranByCalls());
             Map<List<CallType>, List<Schedule>> byCalls = new LinkedHashMap<>();
             for (Schedule schedule : result.schedules()) {
@@ -236,17 +321,18 @@ public final class Races implements Strategy {
             for (List<Schedule> alike : byCalls.values()) {
                 possible += alike.get(0).points();
                 boolean timed = alike.stream().map(Schedule::outcome).distinct().count() > 1;
-                alike.forEach(schedule -> learn(sample, schedule, timed));
+                alike.forEach(schedule -> learn(schedule, timed));
             }
         }
     }
 
     /** {@code timed} says that what the calls do depends on the moment of the preemption. */
-    private void learn(Sample sample, Schedule schedule, boolean timed) {
+    private void learn(Schedule schedule, boolean timed) {
         boolean newSite = sites.addAll(schedule.reach().sites());
         boolean newCode = schedule.code().addTo(ran) || newSite;
         // The guest with two CPUs counts no kmalloc objects.
-        boolean newPath = seen.add(List.of(schedule.reach().context(), sample.cpus));
+        boolean newPath =
+                seen.add(List.of(schedule.reach().context(), schedule.race().cpus()));
         int context = schedule.reach().context();
         int due = newCode ? SCHEDULES : checksDue.getOrDefault(context, 0);
         checksDue.put(context, due - 1);
@@ -257,9 +343,9 @@ public final class Races implements Strategy {
 
         if (schedule.reach().path() != 0
                 && corpus.kernels().compared()
-                && RaceComparison.applies(sample.from, schedule.race())
+                && RaceComparison.applies(schedule.from(), schedule.race())
                 && (newCode || timed && seen.add(List.of("outcome", schedule.outcome())))) {
-            comparisons.add(newCode ? 0 : comparisons.size(), new RaceComparison(sample.from, schedule.race()));
+            comparisons.add(newCode ? 0 : comparisons.size(), new RaceComparison(schedule.from(), schedule.race()));
         }
     }
 

@@ -104,12 +104,13 @@ public final class MmuTrace {
         return switch (TYPES[bytes.get(at)]) {
             case STORE ->
                 new MmuEvent.Stored(
-                        new MmuEvent.Entry(asid, page, 1L << shift - pageBits, ContpteRule.blockSize(pageBits, shift)),
+                        entry(asid, page, pageBits, shift),
                         descriptor(was, pageBits, shift),
                         descriptor(now, pageBits, shift),
                         atomic,
                         bytes.get(at + CPUS),
                         thread);
+            case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
             case REVOKE -> new MmuEvent.Revoking(asid, page, page - (-now >> pageBits), atomic, thread);
@@ -121,6 +122,10 @@ public final class MmuTrace {
             case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
             case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
         };
+    }
+
+    private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
+        return new MmuEvent.Entry(asid, page, 1L << shift - pageBits, ContpteRule.blockSize(pageBits, shift));
     }
 
     /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */

@@ -184,11 +184,13 @@ public final class Protocol {
     /** The types of {@code struct event}. That of a TLBI or a DSB has the instruction in {@code was}, and its operand in {@code now}. */
     enum Event {
         STORE,
+        /** A PTE that was invalid has got the invalid value {@code now}. */
+        PLACEHOLDER,
         TLBI,
         DSB,
         /** {@code now} has the length of the range in bytes, and {@code atomic} says whether reads are revoked too. */
         REVOKE,
-        /** {@code now} is 1 unless the result is 0. */
+        /** {@code now} is 1 if the result is an error. */
         RETURN,
         IDLE,
         FILL,

@@ -236,6 +236,14 @@ class StrategiesTest {
     }
 
     @Test
+    void aCallThatRevokesAccessMeetsReclaimInItsFlush() {
+        FakeSearch search = FakeSearch.of("warning made_up on madvise.free, reclaim resume-flush=2", "", CallType.FREE)
+                .make(Checks.DIRECTED, "default; madvise.free")
+                .check(FakeSearch.AMPLE, Name.RACES);
+        assertThat(search.blamed().program().toString()).contains("resume-flush=2");
+    }
+
+    @Test
     void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
         Races races = new Races(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1));
         assertThat(Stream.generate(races::next).limit(10))

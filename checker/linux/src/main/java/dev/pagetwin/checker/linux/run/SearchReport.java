@@ -257,6 +257,7 @@ record SearchReport(
                         Statistics.OVERLAPPED,
                         Statistics.PREEMPTED_TWICE,
                         Statistics.ON_TWO_CPUS,
+                        Statistics.IN_FLUSH,
                         Statistics.RACES_COMPARED)
                 .forEach(name -> summary.detail(Topic.SEARCHED, number(counts.get(name)) + " " + name));
         leftOut(summary, counts.get(Statistics.RACES_UNDECIDED), Statistics.RACES_UNDECIDED);
