@@ -16,6 +16,7 @@ import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.Race;
 import dev.pagetwin.checker.kernel.state.State;
+import dev.pagetwin.checker.kernel.triage.Disturbance;
 import dev.pagetwin.checker.kernel.vm.Footprint;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
@@ -41,13 +42,19 @@ public record RaceComparison(State from, Race race) implements Job {
     /** In steps. A comparison that needs more is left undecided. */
     private static final int LIMIT = 40 * Budget.JOB;
 
+    /** How far around its own delay a race in a flush is tried on the base, and in what steps, in instructions. */
+    private static final int NEAR = 2000, STEP = 100;
+
     /** The first call has ended by then. */
     private static final int NO_PREEMPTION = Arg.DELAY.max();
 
-    /** It needs one preemption on one CPU. What a call that works against the clock leaves depends on the kernel's speed. */
+    /**
+     * It needs one preemption on one CPU, or a stop in a flush, which is the same place in both kernels.
+     * What a call that works against the clock leaves depends on the kernel's speed.
+     */
     public static boolean applies(State from, Race race) {
         return race.calls().size() == 2
-                && !race.path().uses(Arg.CPUS)
+                && (race.cpus() == 1 || race.calls().get(1).has(Arg.RESUME_FLUSH))
                 && !race.path().uses(Arg.LIMIT)
                 && Transition.comparable(from.moves())
                 && race.calls().stream()
@@ -83,9 +90,15 @@ public record RaceComparison(State from, Race race) implements Job {
                     && drop(unseen, worker, worker.tested(), role, IntStream.of(NO_PREEMPTION))
                     && drop(unseen, worker, base, role, IntStream.of(NO_PREEMPTION, 0));
         }
-        for (boolean thorough : List.of(false, true)) {
-            for (Race role : roles) {
-                decided = decided && (unseen.isEmpty() || sweep(unseen, worker, base, role, thorough));
+        if (race.cpus() > 1) {
+            decided = decided
+                    && dropIncidental(unseen, worker, base)
+                    && (unseen.isEmpty() || sweep(unseen, worker, base, race, false));
+        } else {
+            for (boolean thorough : List.of(false, true)) {
+                for (Race role : roles) {
+                    decided = decided && (unseen.isEmpty() || sweep(unseen, worker, base, role, thorough));
+                }
             }
         }
         worker.count(decided ? Statistics.RACES_COMPARED : Statistics.RACES_UNDECIDED, 1);
@@ -95,6 +108,29 @@ public record RaceComparison(State from, Race race) implements Job {
                     differences.add(new Behaviour.Difference(one, value, theirs.getOrDefault(one, "0"))));
             worker.result().changedRaces().add(new JobResult.ChangedRace(from, race, differences));
         }
+    }
+
+    /** Keeps the values that need the stop in the flush, need no tick, and that no similar schedule gives on the base. */
+    private boolean dropIncidental(Map<Observable, String> unseen, Worker worker, Subject base) {
+        int delay = race.calls().get(0).get(Arg.DELAY);
+        int flush = race.calls().get(1).get(Arg.RESUME_FLUSH);
+        boolean decided =
+                drop(unseen, worker, worker.tested(), race.inFlush(Arg.RESUME_FLUSH.max()), IntStream.of(delay));
+        for (Disturbance disturbance : Comparison.DISTURBANCES) {
+            Race later = race.later(disturbance.micros());
+            decided = decided && drop(unseen, worker, base, later, IntStream.of(delay));
+            unseen.entrySet().retainAll((unseen.isEmpty() ? unseen : run(worker, worker.tested(), later)).entrySet());
+        }
+        return decided
+                && drop(unseen, worker, base, race.inFlush(flush - 1), IntStream.of(delay))
+                && drop(unseen, worker, base, race.inFlush(flush + 1), IntStream.of(delay))
+                && drop(
+                        unseen,
+                        worker,
+                        base,
+                        race,
+                        IntStream.iterate(
+                                Math.max(0, delay - NEAR), time -> time <= delay + NEAR, time -> time + STEP));
     }
 
     /** Preempts the base after each unlock, or if {@code thorough} at each shared access, which takes another VM. */
@@ -121,8 +157,8 @@ public record RaceComparison(State from, Race race) implements Job {
                         .filter(touch -> sections.add(touch.section()))
                         .mapToInt(Footprint.Touch::time)
                 : profile.points().stream().mapToInt(Trace.Point::delay);
-        int latency = base.latency(
-                Call.of(CallType.SETUP).with(Arg.SWAP, role.path().setup().get(Arg.SWAP)));
+        int latency = base.latency(Race.onCpus(
+                Call.of(CallType.SETUP).with(Arg.SWAP, role.path().setup().get(Arg.SWAP)), role.cpus()));
         return drop(unseen, worker, base, role, times.map(time -> time - latency));
     }
 

@@ -61,6 +61,16 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
+    /** The same after a sleep of so many microseconds, so that ticks come at other moments. */
+    public Race later(int wait) {
+        return new Race(
+                path.then(List.of(Call.of(CallType.SLEEP).with(Arg.WAIT, wait))),
+                calls,
+                observation,
+                readBack,
+                unchecked);
+    }
+
     /** The first two calls in each other's roles; null if the executor cannot run that. */
     public @Nullable Race swapped() {
         List<Call> others = List.of(

@@ -68,6 +68,29 @@ public class RaceComparisonTest {
     }
 
     @Test
+    void aRaceInAFlushIsAChangeUnlessASimilarScheduleOfTheBaseHasItsOutcome() {
+        assertThat(changesInFlush(KEEPS + " resume-flush=1", CONFLICTS)).hasSize(1);
+        assertThat(changesInFlush(KEEPS + " resume-flush=1", KEEPS + " resume-flush=2"))
+                .isEmpty();
+        assertThat(changesInFlush(KEEPS + " resume-flush=1; shift 1", KEEPS + " resume-flush=1"))
+                .isEmpty();
+        assertThat(changesInFlush(KEEPS, CONFLICTS)).as("needs no flush").isEmpty();
+    }
+
+    private static List<Change> changesInFlush(String patched, String base) {
+        Kernels kernels = FakeSearch.kernels(patched, base, CallType.COLD);
+        RaceComparison plain = job("mlock", kernels);
+        Race race =
+                Race.of(AddressSpace.of(FEATURES, plain.from()), 2, plain.race().calls());
+        assertThat(RaceComparison.applies(plain.from(), race)).isFalse();
+        assertThat(RaceComparison.applies(plain.from(), race.inFlush(1))).isTrue();
+        return new FakeSearch(kernels)
+                .run(new RaceComparison(plain.from(), race.inFlush(1)))
+                .comparison()
+                .changes();
+    }
+
+    @Test
     void aFailureDuringTheComparisonIsReported() {
         assertThat(compare("warning made_up on mlock race=1, madvise.cold", CONFLICTS)
                         .blamed()
