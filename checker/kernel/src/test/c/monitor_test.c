@@ -59,6 +59,11 @@ void state_returning(u64 thread, int (*complete)(const u64 *roots, int count))
 {
 }
 
+int state_is_folio_clean(u64 pfn, int bits)
+{
+	return 1;
+}
+
 _Bool qemu_plugin_mem_is_store(u32 access)
 {
 	return access;
@@ -100,6 +105,21 @@ static void a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged
 	EXPECT(store(CLEAN, ATOMIC) == 1);
 	EXPECT(store(CLEAN, ATOMIC) == 0);
 	EXPECT(store(CLEAN, 0) == 1 && events[0].was == CLEAN && !events[0].atomic);
+}
+
+static void the_first_unlock_after_a_change_reports_clean_folios(void)
+{
+	on_unlock(0, NULL);
+	store(CLEAN | SOFTWARE_DIRTY, ATOMIC);
+	on_unlock(0, NULL);
+	EXPECT(event_count == 2 && events[1].type == EVENT_UNLOCK);
+	store(CLEAN, ATOMIC);
+	on_unlock(0, NULL);
+	EXPECT(event_count == 3 && events[1].type == EVENT_CLEAN_FOLIO &&
+	       events[1].address == output_of(CLEAN));
+	event_count = 0;
+	on_unlock(0, NULL);
+	EXPECT(event_count == 0);
 }
 
 /* As mremap does with a whole table. */
@@ -201,6 +221,7 @@ int main(void)
 	on_eret(0, NULL);
 	only_a_page_that_is_cleared_whole_is_filled();
 	a_plain_store_of_a_clean_entry_is_reported_though_it_seems_unchanged();
+	the_first_unlock_after_a_change_reports_clean_folios();
 	a_table_that_moves_takes_its_entries_from_the_old_place();
 	cpus_are_told_apart_by_their_own_data();
 	a_swap_entry_is_reported_when_it_comes_and_goes();

@@ -138,6 +138,17 @@ static void a_kworker_may_be_about_to_clear_a_free_page(void)
 	EXPECT(flags_of_tagged_page("kworker/0:1", 0) == 1 << FRAME_FREE);
 }
 
+static void a_tail_page_is_as_dirty_as_its_folio(void)
+{
+	boot("rcu_preempt");
+	poke(page_of(PFN) + L(PAGE_HEAD), page_of(4) + 1);
+	EXPECT(!state_is_folio_clean(PFN, PAGE_BITS));
+	poke(page_of(4) + L(FOLIO_MAPPING), MM);
+	EXPECT(state_is_folio_clean(PFN, PAGE_BITS));
+	poke(page_of(4), 1 << L(PG_DIRTY));
+	EXPECT(!state_is_folio_clean(PFN, PAGE_BITS));
+}
+
 static void a_page_without_a_mapping_is_reported(void)
 {
 	EXPECT(flags_of_tagged_page("rcu_preempt", 1) == 1 << FRAME_OWNERLESS);
@@ -233,6 +244,7 @@ int main(void)
 	describe_kernel();
 	state_is_read_only_at_rest();
 	a_kworker_may_be_about_to_clear_a_free_page();
+	a_tail_page_is_as_dirty_as_its_folio();
 	a_page_without_a_mapping_is_reported();
 	a_slot_without_an_entry_is_shmems_only_if_shmem_has_swapped();
 	saved_tags_are_found_in_an_xarray_with_a_cycle();

@@ -34,6 +34,7 @@ enum {
 	MAX_ERRNO = 4095,
 	TCR_ASID_IN_TTBR1 = 1 << 22
 };
+#define SOFTWARE_DIRTY (1UL << 55)
 /* In the lowest bit of the address of a store instruction. */
 enum {
 	ATOMIC = 1
@@ -65,6 +66,8 @@ static struct state {
 	u8 unordered;
 	u16 asids[MAX_CPUS];
 	u8 switched[MAX_CPUS];
+	/* Whether it has changed a valid entry since its last EVENT_UNLOCK. */
+	u8 updating[MAX_CPUS];
 	/* From its SVC until the kernel stack tells its thread. */
 	struct event revoking[MAX_CPUS];
 	struct table tables[MAX_TABLES];
@@ -79,6 +82,8 @@ static int page_bits, bbm_level;
 
 static struct event *events;
 static u64 event_count, event_room;
+/* The first event of each CPU that is updating. */
+static u64 update_start[MAX_CPUS];
 
 /* The instruction whose callback is running. Its stack is read when the first event needs it. */
 static struct event origin;
@@ -105,6 +110,7 @@ void monitor_emit(int call)
 		emit(MESSAGE_EVENTS, call, events + done, count * sizeof(*events));
 	}
 	event_count = 0;
+	memset(update_start, 0, sizeof(update_start));
 }
 
 /* With one thread for all CPUs, QEMU 10.0 tells a callback which CPU has translated its block, not
@@ -214,6 +220,10 @@ static void report_store(const struct table *table, u64 index, u64 was, u64 now,
 	event.was = was;
 	event.now = now;
 	event.atomic = atomic;
+	if (was & PTE_VALID && !state->updating[event.cpu]) {
+		state->updating[event.cpu] = 1;
+		update_start[event.cpu] = event_count;
+	}
 	record(&event);
 }
 
@@ -546,6 +556,35 @@ static void on_order(unsigned int cpu, void *unused)
 		.type = EVENT_ORDER, .bbm_level = bbm_level, .page_bits = page_bits });
 }
 
+/* STLRB, with which a spinlock is dropped. */
+static int unlocks(u32 word)
+{
+	return (word & 0xfffffc00) == 0x089ffc00;
+}
+
+/* Reports which of the new clean entries map a clean folio, now that others may look. */
+static void on_unlock(unsigned int cpu, void *unused)
+{
+	static const u8 none[MAX_CPUS];
+
+	if (!memcmp(state->updating, none, sizeof(none)) || !state->updating[current_cpu()])
+		return;
+	begin(0);
+	state->updating[origin.cpu] = 0;
+	origin.thread = current_thread();
+	origin.type = EVENT_CLEAN_FOLIO;
+	for (u64 i = update_start[origin.cpu], end = event_count; i < end; i++) {
+		u64 now = events[i].type == EVENT_STORE ? events[i].now : 0;
+
+		origin.address = output_of(now);
+		if (now & PTE_VALID && now & PTE_READ_ONLY && !(now & SOFTWARE_DIRTY) &&
+		    state_is_folio_clean(origin.address >> page_bits, page_bits))
+			record(&origin);
+	}
+	origin.type = EVENT_UNLOCK;
+	record(&origin);
+}
+
 /* Its arguments are a struct page and an order. */
 static void on_allocator(unsigned int cpu, void *data)
 {
@@ -715,6 +754,8 @@ static cpu_callback *callback_for(u32 word)
 		return on_ttbr;
 	if ((word & ~31U) == 0xd5385200)
 		return on_syndrome;
+	if (unlocks(word))
+		return on_unlock;
 	if (word == WFI)
 		return on_wfi;
 	if (word == 0xd69f03e0)

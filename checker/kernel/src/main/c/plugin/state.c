@@ -587,6 +587,18 @@ u64 state_frame_of(u64 page, int page_bits)
 	return (page - L(VMEMMAP)) / L(PAGE_BYTES) + ((long)word(L(MEMSTART_ADDR)) >> page_bits);
 }
 
+int state_is_folio_clean(u64 pfn, int page_bits)
+{
+	u64 head;
+
+	if (!L(INIT_TASK))
+		return 0;
+	kernel = *kernel_tables();
+	user.page_bits = page_bits;
+	head = head_of(page_of(pfn));
+	return word(head + L(FOLIO_MAPPING)) && !has(head, L(PG_DIRTY));
+}
+
 enum context state_context(void)
 {
 	static u64 task;

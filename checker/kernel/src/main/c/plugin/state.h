@@ -36,6 +36,9 @@ int state_is_allocator_hook(u64 address);
 
 u64 state_frame_of(u64 page, int page_bits);
 
+/* False without a layout, and for a frame that is neither anonymous nor in a file. */
+int state_is_folio_clean(u64 pfn, int page_bits);
+
 enum context {
 	PREEMPTIBLE,
 	ATOMIC_CONTEXT,

@@ -52,6 +52,11 @@ public record Descriptor(
                 && attributes == other.attributes;
     }
 
+    /** {@code pte_dirty}. */
+    boolean written() {
+        return dirty || softwareDirty;
+    }
+
     boolean exposesTags() {
         return tagged && user;
     }

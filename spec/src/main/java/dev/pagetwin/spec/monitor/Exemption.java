@@ -17,8 +17,8 @@ public enum Exemption {
      */
     LATE_BLOCK_FLUSH,
     /**
-     * {@code MADV_FREE} makes a PTE old and clean with a plain store, since a write that races with it may be lost
-     * anyway. Source: {@code __clear_young_dirty_ptes}.
+     * {@code MADV_FREE} makes a PTE old and clean, and its folio clean. It uses a plain store, since a write that races
+     * with it may be lost anyway. Source: {@code __clear_young_dirty_ptes}.
      */
     LAZY_FREE,
     /**

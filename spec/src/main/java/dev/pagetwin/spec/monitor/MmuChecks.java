@@ -32,12 +32,14 @@ public final class MmuChecks {
         private final MmuChecks checks;
         private final Tlb tlb;
         private final TagExposure tags;
+        private final Rewrites rewrites;
 
         /** See {@link MmuChecks#of}. */
         public Feed(int bbmLevel, Set<Exemption> granted) {
             checks = new MmuChecks(granted);
             tlb = new Tlb(checks, bbmLevel);
             tags = new TagExposure(checks);
+            rewrites = new Rewrites(checks);
         }
 
         /** Returns the checks of all events so far. */
@@ -45,6 +47,7 @@ public final class MmuChecks {
             for (MmuEvent event : events) {
                 tlb.apply(event);
                 tags.apply(event);
+                rewrites.apply(event);
             }
             return checks;
         }

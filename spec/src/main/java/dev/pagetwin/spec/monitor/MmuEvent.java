@@ -85,6 +85,12 @@ public sealed interface MmuEvent {
         }
     }
 
+    /** A thread has dropped a spinlock. Only the first after a change of a valid entry is needed. */
+    record Unlocked(long thread) implements MmuEvent {}
+
+    /** Just before {@link Unlocked}: the folio of a frame that has got a clean entry is clean too. Only software knows of that. */
+    record CleanFolio(long frame, long thread) implements MmuEvent {}
+
     /** An address space has lost its last page table, and never runs again. */
     record Ended(int asid) implements MmuEvent {}
 

@@ -377,4 +377,46 @@ class MmuChecksTest {
             assertThat(broken(store(PTE, null, page(1024, bits)))).as(bits).isEmpty();
         }
     }
+
+    @Test
+    void aDirtyEntryLeavesItsStateInItsSuccessorOrItsFolio() {
+        MmuEvent folio = new MmuEvent.CleanFolio(1024, THREAD);
+        Stored protect = store(PTE, DIRTY, page(1024, ""));
+        Stored moved = store(NEIGHBOUR, null, page(1024, "clean"));
+        MmuRule rule = MmuRule.DIRTY_STATE_IS_KEPT;
+        assertThat(broken(protect, folio)).containsExactly(rule);
+        assertThat(broken(store(PTE, page(1024, "software"), null), moved, folio))
+                .containsExactly(rule);
+        assertThat(broken(
+                        store(PMD, DIRTY, null),
+                        STORES,
+                        FLUSH,
+                        FULL,
+                        store(NEIGHBOUR, null, page(1025, "clean")),
+                        new MmuEvent.CleanFolio(1025, THREAD)))
+                .containsExactly(rule);
+        assertThat(broken(protect, new MmuEvent.Unlocked(THREAD), folio)).isEmpty();
+        assertThat(broken(protect, store(PTE, page(1024, ""), page(1024, "software")), folio))
+                .isEmpty();
+        assertThat(broken(store(PTE, DIRTY, page(1024, "software")), moved, folio))
+                .as("a second mapping")
+                .isEmpty();
+        assertThat(broken(CLEAR, new MmuEvent.Unlocked(THREAD), moved, folio))
+                .as("a fault")
+                .isEmpty();
+        needs(Exemption.LAZY_FREE, rule, store(PTE, DIRTY, page(1024, "clean old")), folio);
+    }
+
+    @Test
+    void aBlockStaysYoungUnlessItIsOnlyAged() {
+        Stored clear = store(PTE, page(1024, "cont"), null);
+        for (String bits : List.of("old", "cont old exec")) {
+            assertThat(broken(clear, STORES, FLUSH, FULL, store(PTE, null, page(1024, bits))))
+                    .containsExactly(MmuRule.ACCESS_FLAG_IS_KEPT);
+        }
+        for (String bits : List.of("", "cont old")) {
+            assertThat(broken(clear, STORES, FLUSH, FULL, store(PTE, null, page(1024, bits))))
+                    .isEmpty();
+        }
+    }
 }

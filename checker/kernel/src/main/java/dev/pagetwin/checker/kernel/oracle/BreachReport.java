@@ -78,6 +78,8 @@ public final class BreachReport {
             case OWED_FLUSH_IS_AWAITED -> "another thread's call revokes access, and returns while " + old;
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
+            case DIRTY_STATE_IS_KEPT -> "a dirty entry is replaced by a clean one, and its folio is clean";
+            case ACCESS_FLAG_IS_KEPT -> "a young entry is replaced by an old one";
             case DIRTY_FOR_HARDWARE -> "a writable entry has PTE_DIRTY, and is read-only for hardware";
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
             case BARRIER_AFTER_TAGS -> "a tagged page is mapped with no barrier after its tags";
@@ -102,7 +104,7 @@ public final class BreachReport {
             event(flush, describe(shortfall, flush), text(store.now()), both(store.was(), store.now()));
         }
         if (other instanceof Stored made && made != store) {
-            event(made, describe(made), text(made.now()), both(store.was(), made.now()));
+            event(made, describe(made), text(made.now()), both(shortfall == null ? null : store.was(), made.now()));
         } else if (!tagsFirst && other instanceof TagsFilled tags) {
             event(
                     tags,
@@ -182,6 +184,7 @@ public final class BreachReport {
         }
         return "frame " + hex(entry.frame())
                 + (!entry.user() ? " no-access" : entry.dirty() ? " dirty" : entry.writable() ? " clean" : " read-only")
+                + (entry.softwareDirty() && !entry.dirty() ? " sw-dirty" : "")
                 + (entry.executable() ? " exec" : "")
                 + (entry.young() ? "" : " old")
                 + (entry.tagged() ? " tagged" : "")

@@ -19,6 +19,10 @@ public final class KernelChecks {
 
     static {
         Stream.of(MmuRule.values()).forEach(rule -> put(ANY, "on each store, TLBI and barrier", rule.title()));
+        put(
+                List.of("--linux"),
+                "on each store, with the folio's flag at the unlock",
+                MmuRule.DIRTY_STATE_IS_KEPT.title());
         StateChecks.CHECKED.keySet().forEach(name -> put(List.of("--linux"), "on the state after each call", name));
         PageTables.CHECKED.forEach(
                 name -> put(ANY, "on the caller's page tables, and what it reads through them", name));

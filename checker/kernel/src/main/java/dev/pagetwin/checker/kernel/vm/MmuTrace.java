@@ -116,6 +116,8 @@ public final class MmuTrace {
             case REVOKE -> new MmuEvent.Revoking(asid, page, page - (-now >> pageBits), atomic, thread);
             case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
             case ORDER -> new MmuEvent.Ordered();
+            case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
+            case UNLOCK -> new MmuEvent.Unlocked(thread);
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);

@@ -196,6 +196,8 @@ public final class Protocol {
         FILL,
         TAG_FILL,
         ORDER,
+        CLEAN_FOLIO,
+        UNLOCK,
         /** {@code now} has the order of the pages. */
         RECYCLE,
         END

@@ -75,7 +75,7 @@ public class SnapshotTest {
     @Test
     void monitoringChangesNoResult() {
         Program program = Program.parse(PREFIX + "fork child=B; store data=2; madvise.pageout len=16; read len=16"
-                + "; thp order=4; mmap len=16; store data=3");
+                + "; thp order=4; mmap len=16; store data=3; mprotect prot=ro");
         try (Vm watched = QemuVm.boot(stock());
                 Vm plain = QemuVm.boot(stock().withParameters(VmConfig.NO_MONITORS))) {
             Trace with = watched.run(program, false);

@@ -1,0 +1,88 @@
+package dev.pagetwin.spec.monitor;
+
+import dev.pagetwin.spec.monitor.MmuEvent.Stored;
+import java.util.HashMap;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * {@link MmuRule#DIRTY_STATE_IS_KEPT} and {@link MmuRule#ACCESS_FLAG_IS_KEPT}. A new entry succeeds an old one if a thread
+ * gives it the same frame before it drops a spinlock. After that it may come from a fault.
+ */
+final class Rewrites {
+    private final MmuChecks checks;
+
+    /** By thread. */
+    private final Map<Long, Section> sections = new HashMap<>();
+
+    Rewrites(MmuChecks checks) {
+        this.checks = checks;
+    }
+
+    void apply(MmuEvent event) {
+        if (event instanceof Stored store) {
+            sections.computeIfAbsent(store.thread(), any -> new Section()).store(store);
+        } else if (event instanceof MmuEvent.CleanFolio clean) {
+            Section section = sections.get(clean.thread());
+            Breach lost = section == null ? null : section.cleaned.remove(clean.frame());
+            if (lost != null) {
+                checks.add(lost);
+            }
+        } else if (event instanceof MmuEvent.Unlocked unlock) {
+            sections.remove(unlock.thread());
+        } else if (event instanceof MmuEvent.Returned back) {
+            sections.remove(back.thread());
+        }
+    }
+
+    private final class Section {
+        /** By its first frame: the store that has removed an entry. */
+        private final Map<Long, Stored> removed = new HashMap<>();
+
+        /** By frame: the breach that it is if the folio is clean. */
+        private final Map<Long, Breach> cleaned = new HashMap<>();
+
+        /** The pages of the largest entry that was removed. */
+        private long largest = 1;
+
+        void store(Stored store) {
+            Descriptor was = store.was();
+            Descriptor now = store.now();
+            if (was != null && !was.table() && !was.special()) {
+                removed.put(was.frame(), store);
+                largest = Math.max(largest, store.entry().pages());
+            }
+            if (now != null && !now.table()) {
+                Stored old = predecessor(now.frame());
+                Descriptor held = old == null ? null : old.was();
+                if (old != null && held != null && (old == store || old.now() == null)) {
+                    compare(old, held, store, now);
+                }
+            }
+        }
+
+        private @Nullable Stored predecessor(long frame) {
+            Stored block = removed.get(frame & -largest);
+            return removed.containsKey(frame)
+                    ? removed.get(frame)
+                    : block != null && block.entry().pages() == largest ? block : null;
+        }
+
+        private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
+            boolean aged =
+                    !now.young() && old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
+            if (was.written()) {
+                checks.expect(MmuRule.DIRTY_STATE_IS_KEPT, null);
+            }
+            if (now.written()) {
+                cleaned.remove(now.frame());
+            } else if (was.written() && !(aged && checks.exempts(Exemption.LAZY_FREE))) {
+                cleaned.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
+            }
+            if (was.young() && (was.contiguous() || now.contiguous()) && !aged) {
+                MmuRule rule = MmuRule.ACCESS_FLAG_IS_KEPT;
+                checks.expect(rule, now.young() ? null : new Breach(rule, old, null, null, store));
+            }
+        }
+    }
+}
