@@ -46,31 +46,19 @@ u64 walk(const struct tables *tables, u64 address, int *shift)
 static void describe_kernel(void)
 {
 	static const u64 values[][2] = {
-		{ LAYOUT_INIT_TASK, INIT_TASK },
-		{ LAYOUT_TASK_MM, 8 },
-		{ LAYOUT_TASK_STATE, 16 },
-		{ LAYOUT_TASK_FLAGS, 24 },
-		{ LAYOUT_TASK_NAME, 32 },
-		{ LAYOUT_TASK_WAITS, 1 },
-		{ LAYOUT_KERNEL_THREAD, 1 },
-		{ LAYOUT_VMEMMAP, PAGES },
-		{ LAYOUT_PAGE_BYTES, 64 },
-		{ LAYOUT_PAGE_HEAD, 8 },
-		{ LAYOUT_FOLIO_REFCOUNT, 16 },
-		{ LAYOUT_FOLIO_MAPPING, 24 },
-		{ LAYOUT_FOLIO_ORDER, 32 },
-		{ LAYOUT_FOLIO_ENTIRE_MAPCOUNT, 40 },
-		{ LAYOUT_PG_TAGGED, TAGGED_BIT },
-		{ LAYOUT_SWAP_INFO, DEVICES },
-		{ LAYOUT_SWAP_TYPES, 1 },
-		{ LAYOUT_SWAP_TYPE_SHIFT, 58 },
-		{ LAYOUT_CLUSTERS, 8 },
-		{ LAYOUT_CLUSTER_SLOTS, 512 },
-		{ LAYOUT_TABLE_COUNT_SHIFT, 8 },
-		{ LAYOUT_TABLE_COUNT_MAX, 15 },
-		{ LAYOUT_SHMEM_SWAPLIST, SHMEM_LIST },
-		{ LAYOUT_MTE_PAGES, XARRAY },
-		{ LAYOUT_NODE_SLOTS, 8 },
+		{ LAYOUT_INIT_TASK, INIT_TASK },  { LAYOUT_TASK_MM, 8 },
+		{ LAYOUT_TASK_STATE, 16 },        { LAYOUT_TASK_FLAGS, 24 },
+		{ LAYOUT_TASK_NAME, 32 },         { LAYOUT_TASK_WAITS, 1 },
+		{ LAYOUT_KERNEL_THREAD, 1 },      { LAYOUT_VMEMMAP, PAGES },
+		{ LAYOUT_PAGE_BYTES, 64 },        { LAYOUT_PAGE_HEAD, 8 },
+		{ LAYOUT_FOLIO_REFCOUNT, 16 },    { LAYOUT_FOLIO_MAPPING, 24 },
+		{ LAYOUT_FOLIO_ORDER, 32 },       { LAYOUT_FOLIO_ENTIRE_MAPCOUNT, 40 },
+		{ LAYOUT_PG_TAGGED, TAGGED_BIT }, { LAYOUT_POISON_MASK, 1 << 7 },
+		{ LAYOUT_SWAP_INFO, DEVICES },    { LAYOUT_SWAP_TYPES, 1 },
+		{ LAYOUT_SWAP_TYPE_SHIFT, 58 },   { LAYOUT_CLUSTERS, 8 },
+		{ LAYOUT_CLUSTER_SLOTS, 512 },    { LAYOUT_TABLE_COUNT_SHIFT, 8 },
+		{ LAYOUT_TABLE_COUNT_MAX, 15 },   { LAYOUT_SHMEM_SWAPLIST, SHMEM_LIST },
+		{ LAYOUT_MTE_PAGES, XARRAY },     { LAYOUT_NODE_SLOTS, 8 },
 		{ LAYOUT_NODE_SIZE, 64 },
 	};
 
@@ -136,6 +124,13 @@ static void a_kworker_may_be_about_to_clear_a_free_page(void)
 {
 	EXPECT(flags_of_tagged_page("rcu_preempt", 0) == (1 << FRAME_FREE | 1 << FRAME_TAGGED));
 	EXPECT(flags_of_tagged_page("kworker/0:1", 0) == 1 << FRAME_FREE);
+}
+
+static void a_poisoned_page_keeps_its_flags_when_it_is_freed(void)
+{
+	boot("rcu_preempt");
+	poke(page_of(PFN), 1 << TAGGED_BIT | L(POISON_MASK));
+	EXPECT(step() && frames[0].flags == 1 << FRAME_FREE);
 }
 
 static void a_tail_page_is_as_dirty_as_its_folio(void)
@@ -244,6 +239,7 @@ int main(void)
 	describe_kernel();
 	state_is_read_only_at_rest();
 	a_kworker_may_be_about_to_clear_a_free_page();
+	a_poisoned_page_keeps_its_flags_when_it_is_freed();
 	a_tail_page_is_as_dirty_as_its_folio();
 	a_page_without_a_mapping_is_reported();
 	a_slot_without_an_entry_is_shmems_only_if_shmem_has_swapped();
