@@ -93,6 +93,12 @@ public sealed interface HardwareEvent {
      * @param writes whether hardware allows writes; if only {@code writable} is set, a walker with hardware dirty
      *     management updates the PTE and any other faults
      * @param tagged whether it has the tagged memory attribute
+     * @param dirty whether software takes it for dirty
      */
-    record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {}
+    record Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged, boolean dirty) {
+        /** One that is dirty if hardware allows writes. */
+        public Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
+            this(page, contiguous, writable, writes, tagged, writes);
+        }
+    }
 }

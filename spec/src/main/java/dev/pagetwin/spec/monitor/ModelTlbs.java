@@ -66,7 +66,7 @@ final class ModelTlbs {
                         false,
                         pte.writable(),
                         pte.writes(),
-                        false,
+                        pte.dirty(),
                         true,
                         false,
                         0);

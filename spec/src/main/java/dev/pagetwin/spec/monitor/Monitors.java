@@ -9,6 +9,8 @@ public final class Monitors {
             TagMonitors.FLAG_AFTER_TAGS,
             TlbMonitors.BREAK_BEFORE_MAKE,
             TlbMonitors.NO_STALE_TRANSLATION,
+            TlbMonitors.BLOCK_FLUSHED_BEFORE_SET,
+            TlbMonitors.DIRTY_FOR_HARDWARE,
             TlbMonitors.CONTPTE_BLOCK_IS_WHOLE,
             TlbMonitors.CONTPTE_BLOCK_IS_ALIGNED,
             TlbMonitors.CONTPTE_BLOCK_IS_UNIFORM,

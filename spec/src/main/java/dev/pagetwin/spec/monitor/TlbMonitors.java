@@ -2,6 +2,7 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.monitor.HardwareEvent.BlockAfterStep;
 import dev.pagetwin.spec.monitor.HardwareEvent.PteWritten;
+import dev.pagetwin.spec.monitor.HardwareEvent.Translation;
 import dev.pagetwin.spec.monitor.MmuEvent.Entry;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -13,19 +14,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** TLBs never hold a wrong translation, and every contpte block is well formed. */
 final class TlbMonitors {
-    static final Monitor BREAK_BEFORE_MAKE = Monitor.named(MmuRule.BREAK_BEFORE_MAKE.title())
-            .says(MmuRule.BREAK_BEFORE_MAKE.sentence())
-            .harm("an access to {0} may reach the old or the new page, or abort")
+    static final Monitor BREAK_BEFORE_MAKE = ofNewPtes(
+            MmuRule.BREAK_BEFORE_MAKE, any -> true, "an access to {0} may reach the old or the new page, or abort");
+    static final Monitor BLOCK_FLUSHED_BEFORE_SET = ofNewPtes(
+            MmuRule.BLOCK_FLUSHED_BEFORE_SET,
+            Translation::contiguous,
+            "a TLB may hold entries of the block at {0} that disagree");
+
+    static final Monitor DIRTY_FOR_HARDWARE = Monitor.named(MmuRule.DIRTY_FOR_HARDWARE.title())
+            .says(MmuRule.DIRTY_FOR_HARDWARE.sentence())
+            .harm("a device that writes to {0} faults although the PTE is dirty")
             .checkedBy((before, events, checks) -> {
-                int block = before.bounds().contPtes();
-                List<Breach> breaches = ModelTlbs.breaches(MmuRule.BREAK_BEFORE_MAKE, events, block);
                 for (HardwareEvent event : events) {
-                    if (event instanceof PteWritten written && written.now() != null) {
-                        checks.expect(
-                                breaches.stream()
-                                        .noneMatch(
-                                                one -> Objects.equals(ModelTlbs.stored(written, block), one.other())),
-                                written.va());
+                    if (event instanceof PteWritten written) {
+                        Translation now = written.now();
+                        if (now != null && now.writable() && now.dirty()) {
+                            checks.expect(now.writes(), written.va());
+                        }
                     }
                 }
             });
@@ -65,6 +70,25 @@ final class TlbMonitors {
             .checkedBy(everyContpteBlock(block -> block.folios().size() == 1));
 
     private TlbMonitors() {}
+
+    /** A rule that some PTEs break if they are set too early. */
+    private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies, String harm) {
+        return Monitor.named(rule.title()).says(rule.sentence()).harm(harm).checkedBy((before, events, checks) -> {
+            int block = before.bounds().contPtes();
+            List<Breach> breaches = null;
+            for (HardwareEvent event : events) {
+                if (event instanceof PteWritten written) {
+                    Translation now = written.now();
+                    if (now != null && applies.test(now)) {
+                        breaches = breaches == null ? ModelTlbs.breaches(rule, events, block) : breaches;
+                        MmuEvent store = ModelTlbs.stored(written, block);
+                        checks.expect(
+                                breaches.stream().noneMatch(one -> Objects.equals(store, one.other())), written.va());
+                    }
+                }
+            }
+        });
+    }
 
     /** The rule that each contpte block which a step wrote has this property afterwards. */
     private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {

@@ -897,6 +897,26 @@ class WitnessTest {
                         boot,
                         List.of(entry(SMALL, null), FLUSH, entry(null, BLOCK)),
                         0),
+                stored(
+                        "BlockFlushedBeforeSet",
+                        "flushed late",
+                        1,
+                        entry(BLOCK, null),
+                        entry(null, block(P0, false, true)),
+                        FLUSH),
+                stored(
+                        "BlockFlushedBeforeSet",
+                        "flushed first",
+                        0,
+                        entry(BLOCK, null),
+                        FLUSH,
+                        entry(null, block(P0, false, true))),
+                stored(
+                        "DirtyForHardware",
+                        "for software only",
+                        1,
+                        entry(null, new Translation(P0, false, true, false, true, true))),
+                stored("DirtyForHardware", "for both", 0, entry(null, SMALL)),
                 new Sequence("BreakBeforeMake", "other permissions", boot, List.of(entry(SMALL, READ_ONLY)), 0),
                 new Sequence("NoStaleTranslation", "cleared, not flushed", boot, List.of(entry(SMALL, null)), 1),
                 new Sequence(

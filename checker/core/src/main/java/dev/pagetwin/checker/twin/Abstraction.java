@@ -108,7 +108,8 @@ final class Abstraction {
                         PteCodec.isCont(word),
                         PteCodec.prot(word) == Prot.RW,
                         PteCodec.permits(word),
-                        PteCodec.isTagged(word));
+                        PteCodec.isTagged(word),
+                        PteCodec.isDirty(word));
     }
 
     /** The PFN of the zero page in hardware events: one past the last frame. */

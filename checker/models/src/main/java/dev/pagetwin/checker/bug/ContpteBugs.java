@@ -129,6 +129,26 @@ final class ContpteBugs {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
+            contpte("wrprotect-flushes-late", "tiny-contpte-fork", "BlockFlushedBeforeSet")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        public void wrprotectAll(int mm, int va, int count) {
+                            unfoldToProtect(mm, va, count);
+                            for (int i = va; i < va + count; i++) {
+                                long was = word(mm, i);
+                                write(mm, i, PteCodec.NONE);
+                                write(mm, i, wrprotected(was));
+                            }
+                            flushed(mm, va, count);
+                        }
+                    }),
+            contpte("set-keeps-rdonly", "tiny-contpte", "DirtyForHardware")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected long stripped(long pte) {
+                            return super.stripped(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
+                        }
+                    }),
             contpte("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
                     .from("v1 of " + Subjects.CONTPTE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
