@@ -14,6 +14,7 @@ import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.KernelImage;
 import dev.pagetwin.checker.kernel.oracle.KernelChecks;
+import dev.pagetwin.checker.kernel.oracle.RuleRow;
 import dev.pagetwin.checker.linux.build.BuildCache;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
@@ -26,8 +27,6 @@ import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.invariant.Invariants;
-import dev.pagetwin.spec.monitor.HugetlbRule;
-import dev.pagetwin.spec.monitor.MmuRule;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
@@ -94,17 +93,15 @@ public record Catalog(List<String> lines, JsonArray json) {
         Map<String, Property> all = new LinkedHashMap<>();
         Invariants.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "invariant", one.sentence(), true)));
         Monitors.ALL.forEach(one -> all.put(one.name(), new Property(one.name(), "monitor", one.sentence(), true)));
-        all.put(HugetlbRule.TITLE, new Property(HugetlbRule.TITLE, "monitor", HugetlbRule.SENTENCE, false));
-        for (MmuRule rule : MmuRule.values()) {
-            all.putIfAbsent(rule.title(), new Property(rule.title(), "monitor", rule.sentence(), false));
-        }
+        RuleRow.ALL.forEach(
+                one -> all.putIfAbsent(one.name(), new Property(one.name(), "monitor", one.sentence(), false)));
         return of(
                 List.copyOf(all.values()),
                 one -> List.of(
                         one.name() + " (" + one.kind() + ")",
                         one.sentence(),
                         "checked by " + String.join(", ", one.targets()) + "; " + one.onKernels()
-                                + (one.modelled() ? "" : "; the model has no such events")),
+                                + (one.modelled() ? "" : "; for the model see list promises")),
                 Catalog::json);
     }
 
@@ -138,9 +135,23 @@ public record Catalog(List<String> lines, JsonArray json) {
         return parts;
     }
 
-    /** What Linux promises about tags, and how far each promise is checked. */
+    /** What Linux promises about tags, and how far each promise is checked. The rules for page tables follow. */
     public static Catalog promises() {
-        return of(
+        Catalog rules = of(
+                RuleRow.ALL,
+                one -> List.of(String.format("%-35s %s", one.name(), one.bug()), one.sentence(), one.inModel()),
+                one -> Json.object(
+                        "name",
+                        one.name(),
+                        "sentence",
+                        one.sentence(),
+                        "rule",
+                        one.name(),
+                        "bug",
+                        one.bug(),
+                        "model",
+                        one.inModel()));
+        Catalog abi = of(
                 Promise.ALL,
                 Catalog::text,
                 one -> Json.object(
@@ -154,6 +165,9 @@ public record Catalog(List<String> lines, JsonArray json) {
                         one.bug(),
                         "unchecked",
                         one.gap()));
+        abi.json.addAll(rules.json);
+        return new Catalog(
+                Stream.concat(abi.lines.stream(), rules.lines.stream()).toList(), abi.json);
     }
 
     private static List<String> text(Promise one) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
             "calls       system calls and accesses of programs for real kernels",
             "states      values of start states; with --kernel, how often each arises",
             "invariants  properties checked after or during every step",
-            "promises    of the MTE ABI, each with its rule and its seeded kernel bug",
+            "promises    of the MTE ABI and of page tables, with rules and seeded bugs",
             "kernels     kernels downloaded by pagetwin setup",
             "builds      kernels built by check --linux, and their workspaces"
         },

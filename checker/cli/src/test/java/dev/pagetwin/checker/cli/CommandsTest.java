@@ -11,6 +11,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.cex.Minimal;
 import dev.pagetwin.checker.kernel.calls.Promise;
+import dev.pagetwin.checker.kernel.oracle.RuleRow;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.text.Wrap;
@@ -268,7 +269,7 @@ class CommandsTest {
         assertThat(list("calls")).hasSize(CallType.values().length);
         assertThat(Ran.of("list", "calls").out())
                 .contains("prot=rw|ro|none", "tag=0..15: the MTE tag", "munlock, see munlock(2)\n  unlocks pages");
-        assertThat(list("promises")).hasSize(Promise.ALL.size());
+        assertThat(list("promises")).hasSize(Promise.ALL.size() + RuleRow.ALL.size());
         assertThat(Ran.of("list", "promises").words())
                 .contains(
                         "exec ThreadAbi.STATE abi.exec",
@@ -340,5 +341,16 @@ class CommandsTest {
                         "setup",
                         "completion",
                         "help");
+    }
+
+    @Test
+    void eachRuleIsListedWithBugsThatExist() throws IOException {
+        String cases = Files.readString(Path.of("../bench/kernel/cases.toml"));
+        String listed = Ran.of("list", "promises").words();
+        for (RuleRow rule : RuleRow.ALL) {
+            assertThat(listed).contains(rule.name() + " " + rule.bug(), rule.inModel());
+            assertThat(cases).containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = 'FAIL: .*" + rule.name());
+            assertThat(rule.modelBug()).matches(bug -> bug.isEmpty() || SeededBugs.named(bug) != null);
+        }
     }
 }
