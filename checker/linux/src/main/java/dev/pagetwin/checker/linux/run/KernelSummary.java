@@ -129,6 +129,10 @@ final class KernelSummary {
         if (checks.isEmpty()) {
             return;
         }
+        if (searches.get(Statistics.STATES) == 0) {
+            // It cannot fail unless folios can be read.
+            checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
+        }
         Map<String, Long> invariants = searches.group(Statistics.INVARIANT);
         line(
                 Topic.TESTED,
