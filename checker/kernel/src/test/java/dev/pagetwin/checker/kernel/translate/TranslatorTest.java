@@ -30,7 +30,7 @@ class TranslatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4096, 129", "16384, 108", "65536, 108"})
+    @CsvSource({"4096, 131", "16384, 109", "65536, 109"})
     void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {
