@@ -649,7 +649,7 @@ static void prepare_system(void)
 	mount("none", DEBUGFS, "debugfs");
 	mount("none", "/cgroup", "cgroup2");
 	mount("none", "/ram", "ramfs");
-	has_gigantic_pages = read_number("/proc/cmdline", "gigantic_pages=") > 0;
+	has_gigantic_pages = read_number("/proc/cmdline", "hugepagesz=") == MAX_HUGE_PAGE >> 20;
 	load_modules();
 	for (int i = 0; i < ARRAY_SIZE(settings); i++)
 		echo(settings[i][0], settings[i][1]);

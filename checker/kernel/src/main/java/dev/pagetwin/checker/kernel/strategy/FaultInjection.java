@@ -21,8 +21,10 @@ import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,6 +35,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class FaultInjection implements Strategy {
     /** The further allocations of a call are mostly a loop over its pages. */
     private static final int MAX_FAILURES = 24;
+
+    /** While changed code has not run, one call of each type goes on up to this allocation. */
+    private static final int LAST_FAILURE = 160;
 
     private static final int KILLS = 4;
 
@@ -49,6 +54,8 @@ public final class FaultInjection implements Strategy {
     private final Deque<State> seeds;
     private final Agenda calls;
     private final Agenda errorPaths;
+    private final Map<CallType, State> longSweeps = new EnumMap<>(CallType.class);
+    private final Deque<Sweep> unfinished = new ArrayDeque<>();
     private int turn;
     private long sweeps;
     private long injected;
@@ -87,6 +94,9 @@ public final class FaultInjection implements Strategy {
     }
 
     private @Nullable Job sweep() {
+        if (!unfinished.isEmpty()) {
+            return unfinished.remove();
+        }
         Agenda.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.next() : null;
         if (next == null) {
             State seed = seeds.poll();
@@ -109,7 +119,7 @@ public final class FaultInjection implements Strategy {
         return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
     }
 
-    /** With {@link Arg#KILL} it tries a few delays, and else each value of {@link Arg#FAIL_NTH}. */
+    /** With {@link Arg#KILL} it tries a few delays, and else each value of {@link Arg#FAIL_NTH} after the move's. */
     record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
         @Override
         public void run(Worker worker) {
@@ -122,7 +132,8 @@ public final class FaultInjection implements Strategy {
         }
 
         private void fail(Worker worker, Visit visit) {
-            for (int nth = 1; nth <= MAX_FAILURES && !worker.spent(4 * Budget.JOB); nth++) {
+            int done = move.call().get(Arg.FAIL_NTH);
+            for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(4 * Budget.JOB); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
                 worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
                 if (outcome == null || outcome.crashed()) {
@@ -147,7 +158,24 @@ public final class FaultInjection implements Strategy {
     public void learn(Job job, JobResult result) {
         sweeps += job instanceof Sweep ? 1 : 0;
         injected += result.statistics().get(Statistics.INJECTED);
-        capped += result.statistics().get(Statistics.CAPPED);
+        if (job instanceof Sweep sweep && result.statistics().get(Statistics.CAPPED) > 0) {
+            int more = (int) result.statistics().get(Statistics.INJECTED);
+            int done = sweep.move.call().get(Arg.FAIL_NTH) + more;
+            if (more > 0
+                    && done < LAST_FAILURE
+                    && corpus.kernels()
+                                    .patch()
+                                    .changed()
+                                    .missingIn(corpus.total().coverage())
+                            > 0
+                    && longSweeps
+                            .computeIfAbsent(sweep.move.type(), any -> sweep.from)
+                            .equals(sweep.from)) {
+                unfinished.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, done), sweep.seed, sweep.checks));
+            } else {
+                capped++;
+            }
+        }
     }
 
     /** The calls that wait are taken to have as many as the others. */
@@ -162,6 +190,6 @@ public final class FaultInjection implements Strategy {
                 "leak checks of error paths",
                 errorPaths.waiting(),
                 "calls with further failures to inject",
-                capped + calls.waiting() + seeds.size()));
+                capped + unfinished.size() + calls.waiting() + seeds.size()));
     }
 }

@@ -25,15 +25,14 @@ import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -47,13 +46,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class SlowPaths implements Strategy {
 
+    private static final int GIGANTIC_PER_JOB = 8;
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
     /** Hibernation saves the tags of page frames, so these dimensions matter, in this order. */
     private static final List<String> DIMENSIONS =
             List.of("folio", "guest", "place", "backing", "contents", "tags", "sharing", "vma");
 
-    private enum Path {
+    enum Path {
         HIBERNATION(Feature.HIBERNATION, "^kernel/power/|^arch/arm64/.*(hibernate|suspend|sleep|trans_pgd|/mte\\.)"),
         GIGANTIC(Feature.GIGANTIC, "hugetlb");
 
@@ -73,9 +73,9 @@ public final class SlowPaths implements Strategy {
     private final Deque<Path> untried = new ArrayDeque<>();
     private final Deque<Run> hibernations = new ArrayDeque<>();
     private final Agenda onHugetlb;
-    private final long[] steps = new long[Path.values().length];
+    private final Set<Path> running = EnumSet.noneOf(Path.class);
     private BitSet ranBefore = new BitSet();
-    private @Nullable Path running;
+    private long abandoned;
 
     /**
      * @param files those that the patch changes, relative to the tree
@@ -122,12 +122,13 @@ public final class SlowPaths implements Strategy {
 
     private void hibernation(StartState in, Call call, boolean leaks) {
         Stream.ofNullable(program(new State(in), setup -> setup.with(Arg.RAM, "large"), List.of(call)))
-                .forEach(program -> hibernations.add(new Run(program, leaks)));
+                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), leaks)));
     }
 
-    /** Makes a transition on hugetlb again, with pages of contiguous PMDs. */
+    /** Makes transitions on hugetlb again, with pages of contiguous PMDs. */
     private @Nullable Run gigantic() {
-        for (Agenda.Turn turn; (turn = onHugetlb.next()) != null; ) {
+        List<Program> programs = new ArrayList<>();
+        for (Agenda.Turn turn; programs.size() < GIGANTIC_PER_JOB && (turn = onHugetlb.next()) != null; ) {
             State after = turn.transition().after();
             StartState single = corpus.valid().vary(after.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
             Program program = single == null
@@ -136,11 +137,9 @@ public final class SlowPaths implements Strategy {
                             new State(single, after.moves()),
                             setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
                             List.of());
-            if (program != null) {
-                return new Run(program, false);
-            }
+            Stream.ofNullable(program).forEach(programs::add);
         }
-        return null;
+        return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, false);
     }
 
     private @Nullable Program program(State state, Function<Call, Call> resize, List<Call> more) {
@@ -153,45 +152,55 @@ public final class SlowPaths implements Strategy {
         return large == null ? null : large.program(large.readBack());
     }
 
-    /** One job at a time, so that each path needs only one guest. */
+    /** A path has one job at a time, so that it needs only one guest. */
     @Override
     public @Nullable Job next() {
         long spent = corpus.total().statistics().get(Statistics.STEPS);
-        if (running != null || spent < start) {
+        if (spent < start) {
             return null;
         }
         // The search has gone on beyond its usual budget, and a changed function has still not run.
         boolean tries = spent > Budget.FOR_PATCH.steps() && corpus.horizon() == Corpus.Distance.FAR;
-        Stream<Path> due = reached.stream().sorted(Comparator.comparingLong(path -> steps[path.ordinal()]));
+        Stream<Path> due = reached.stream().filter(path -> !running.contains(path));
         for (Path path : Stream.concat(Stream.ofNullable(tries ? untried.poll() : null), due)
                 .toList()) {
             Run job = path == Path.HIBERNATION ? hibernations.poll() : gigantic();
             if (job != null) {
                 ranBefore = (BitSet) corpus.total().coverage().clone();
-                running = path;
+                running.add(path);
                 return job;
             }
         }
         return null;
     }
 
-    record Run(Program program, boolean leaks) implements Job {
+    record Run(Path path, List<Program> programs, boolean leaks) implements Job {
 
         @Override
         public void run(Worker worker) {
-            for (Outcome ours : leaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker))) {
-                Subject base = worker.base();
-                if (base != null && Regression.possible(ours, 1)) {
-                    worker.compare(ours, base.runner().run(program));
-                }
-                worker.count(Statistics.SLOW_PROGRAMS, ours.abandoned() == null ? 1 : 0);
-                boolean hibernated = program.setup().is(Arg.RAM, "large")
-                        && ours.judged() == program.calls().size();
-                worker.count(Statistics.PROMISE + Feature.HIBERNATION, hibernated ? 1 : 0);
+            for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+                Program program = programs.get(i);
+                (leaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker, program)))
+                        .forEach(ours -> finish(worker, ours));
             }
         }
 
-        private Outcome once(Worker worker) {
+        private void finish(Worker worker, Outcome ours) {
+            Subject base = worker.base();
+            if (base != null && Regression.possible(ours, 1)) {
+                worker.compare(ours, base.runner().run(ours.program()));
+            }
+            boolean resumed = path == Path.HIBERNATION
+                    && ours.failure() == null
+                    && !Regression.possible(ours, 1)
+                    && !ours.program().uses(Arg.FAIL_NTH);
+            if (ours.abandoned() == null) {
+                worker.count(Statistics.SLOW_PROGRAMS, 1);
+                worker.count(Statistics.PROMISE + Feature.HIBERNATION, resumed ? 1 : 0);
+            }
+        }
+
+        private static Outcome once(Worker worker, Program program) {
             Outcome outcome = worker.tested().runner().run(program);
             worker.result().statistics().addChecks(outcome);
             worker.report(List.of(), outcome, null);
@@ -201,18 +210,20 @@ public final class SlowPaths implements Strategy {
 
     @Override
     public void learn(Job job, JobResult result) {
-        Path path = Optional.ofNullable(running).orElseThrow();
+        Run run = (Run) job;
         Code changed = corpus.kernels().patch().changed();
-        steps[path.ordinal()] += result.statistics().get(Statistics.STEPS);
+        abandoned += run.programs.size() - result.statistics().get(Statistics.SLOW_PROGRAMS);
         if (Code.of(result.coverage()).within(changed).missingIn(ranBefore) > 0) {
-            reached.add(path);
+            reached.add(run.path);
         }
-        running = null;
+        running.remove(run.path);
     }
 
     @Override
     public Map<String, Long> leftOut() {
         return new TreeMap<>(Map.of(
+                "slow programs that ended early",
+                abandoned,
                 "hibernations" + reason(Path.HIBERNATION),
                 (long) hibernations.size(),
                 "transitions with " + Feature.GIGANTIC + reason(Path.GIGANTIC),

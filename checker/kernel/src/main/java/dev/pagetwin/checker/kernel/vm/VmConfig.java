@@ -71,7 +71,7 @@ public record VmConfig(
     private static final List<String> RAM_PARAMETERS = List.of(
             "",
             "hibernate=nocompress brd.rd_nr=2 brd.rd_size=" + (Protocol.IMAGE_MEGABYTES << 10) + " ",
-            "gigantic_pages=1 ");
+            "hugepagesz=32M hugepages=20 ");
 
     private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";

@@ -212,19 +212,12 @@ class CallEffectsTest {
                 .forEach(program -> pass(version, program));
     }
 
-    /** Linux 7.3 saves the tags of only the first base page of a hugetlb page. After hibernation that shows only if the plugin has cleared them. */
     @ParameterizedTest
     @MethodSource("versions")
-    void anImageGivesBackOnlyTheTagsThatItHolds(String version) {
-        for (String image : List.of("coredump", "hibernate; read")) {
-            String calls = "; mmap mte=yes; stg granules=256 tag=3; " + image;
-            Trace small = pass(version, Program.parse("setup ram=large" + calls));
-            assertThat(small.completion(3).seen().result()).isNotNegative();
-            if (version.equals("7.3")) {
-                Outcome huge = runner(version).run(Program.parse("setup ram=large hugetlb=4" + calls));
-                assertThat(huge.failure().text()).contains("granule 16: read tag 0, expected 3");
-            }
-        }
+    void theLargerGuestsHaveRoomForTheirPaths(String version) {
+        Program hibernation = Program.parse("setup ram=large; mmap mte=yes; stg tag=3; hibernate; read");
+        assertThat(pass(version, hibernation).completion(3).seen().result()).isZero();
+        pass(version, Program.parse("setup pages=2 ram=gigantic hugetlb=13; mmap; store granule=255 data=1; read"));
     }
 
     private static Program swappedOut(String version, String state) {

@@ -84,6 +84,15 @@ class StrategiesTest {
     }
 
     @Test
+    void lateAllocationsFailWhileChangedCodeHasNotRun() {
+        FakeSearch search = FakeSearch.of(
+                        "shift 60; warning made_up on madvise.cold fail-nth=3", "", CallType.COLD, CallType.COMPACT)
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, Name.FAULT_INJECTION);
+        assertThat(search.blamed().program().toString()).contains("fail-nth=63");
+    }
+
+    @Test
     void aNewPathLeadsToABugThatNeedsThreeCalls() {
         FakeSearch search = search("branch on fork, madvise.cold; lost-data on fork, mlock, madvise.cold, read")
                 .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
