@@ -155,6 +155,11 @@ static long prepare_hibernation(const struct call *call)
 
 static void finish_hibernation(void)
 {
-	sys(swapoff, IMAGE_DEVICE);
+	char size[TEXT_SIZE];
+
+	/* In /proc/swaps the used part follows the size. A device that is in use stays on. */
+	format(size, "\t%d\t", (IMAGE_MEGABYTES << 10) - (int)(page_size >> 10));
+	if (read_number("/proc/swaps", size) <= 0)
+		sys(swapoff, IMAGE_DEVICE);
 	fail_only_tag_buffers(0);
 }

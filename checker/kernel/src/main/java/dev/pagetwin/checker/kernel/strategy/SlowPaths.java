@@ -20,6 +20,7 @@ import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -47,6 +48,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class SlowPaths implements Strategy {
 
     private static final int GIGANTIC_PER_JOB = 8;
+    private static final String RESUMED = Statistics.PROMISE + Feature.HIBERNATION;
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
     /** Hibernation saves the tags of page frames, so these dimensions matter, in this order. */
@@ -76,6 +78,7 @@ public final class SlowPaths implements Strategy {
     private final Set<Path> running = EnumSet.noneOf(Path.class);
     private BitSet ranBefore = new BitSet();
     private long abandoned;
+    private boolean resumes = true;
 
     /**
      * @param files those that the patch changes, relative to the tree
@@ -190,13 +193,15 @@ public final class SlowPaths implements Strategy {
             if (base != null && Regression.possible(ours, 1)) {
                 worker.compare(ours, base.runner().run(ours.program()));
             }
-            boolean resumed = path == Path.HIBERNATION
+            Trace.Completion done =
+                    ours.trace().completion(ours.program().calls().indexOf(HIBERNATE) + 1);
+            boolean resumed = ours.program().calls().contains(HIBERNATE)
                     && ours.failure() == null
-                    && !Regression.possible(ours, 1)
-                    && !ours.program().uses(Arg.FAIL_NTH);
+                    && done != null
+                    && done.seen().result() == 0;
             if (ours.abandoned() == null) {
                 worker.count(Statistics.SLOW_PROGRAMS, 1);
-                worker.count(Statistics.PROMISE + Feature.HIBERNATION, resumed ? 1 : 0);
+                worker.count(RESUMED, resumed ? 1 : 0);
             }
         }
 
@@ -217,6 +222,13 @@ public final class SlowPaths implements Strategy {
             reached.add(run.path);
         }
         running.remove(run.path);
+        if (run.path == Path.HIBERNATION
+                && !run.leaks
+                && result.failures().isEmpty()
+                && corpus.total().statistics().get(RESUMED) == 0) {
+            resumes = false;
+            reached.remove(run.path);
+        }
     }
 
     @Override
@@ -224,7 +236,7 @@ public final class SlowPaths implements Strategy {
         return new TreeMap<>(Map.of(
                 "slow programs that ended early",
                 abandoned,
-                "hibernations" + reason(Path.HIBERNATION),
+                "hibernations" + (resumes ? reason(Path.HIBERNATION) : ", since the kernel did not resume"),
                 (long) hibernations.size(),
                 "transitions with " + Feature.GIGANTIC + reason(Path.GIGANTIC),
                 kernel.has(Feature.GIGANTIC) ? onHugetlb.waiting() : 0));

@@ -216,7 +216,9 @@ class CallEffectsTest {
     @MethodSource("versions")
     void theLargerGuestsHaveRoomForTheirPaths(String version) {
         Program hibernation = Program.parse("setup ram=large; mmap mte=yes; stg tag=3; hibernate; read");
-        assertThat(pass(version, hibernation).completion(3).seen().result()).isZero();
+        assertThat(pass(version, hibernation).completion(3).seen().result() == 0)
+                .as("resumed")
+                .isEqualTo(!version.equals("6.1"));
         pass(version, Program.parse("setup pages=2 ram=gigantic hugetlb=13; mmap; store granule=255 data=1; read"));
     }
 

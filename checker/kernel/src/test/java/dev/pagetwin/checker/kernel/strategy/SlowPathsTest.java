@@ -49,6 +49,14 @@ class SlowPathsTest {
     }
 
     @Test
+    void aKernelThatDoesNotResumeIsNotAskedAgain() {
+        FakeSearch search = FakeSearch.of("wrong-result on hibernate", null);
+        search.run(Budget.UNLIMITED, Map.of(Name.SLOW_PATHS, new SlowPaths(search.corpus, List.of(), true)));
+        assertThat(search.rows().get(0).leftOut().get("hibernations, since the kernel did not resume"))
+                .isPositive();
+    }
+
+    @Test
     void aShallowFailureDoesNotWaitForThem() {
         assertThat(search("", "mm/hugetlb.c", CallType.MPROTECT, 0).count(Statistics.SLOW_PROGRAMS))
                 .isZero();
