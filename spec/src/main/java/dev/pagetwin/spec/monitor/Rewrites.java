@@ -2,7 +2,9 @@ package dev.pagetwin.spec.monitor;
 
 import dev.pagetwin.spec.monitor.MmuEvent.Stored;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -14,6 +16,9 @@ final class Rewrites {
 
     /** By thread. */
     private final Map<Long, Section> sections = new HashMap<>();
+
+    /** The threads in a call that takes only write access away, as {@code MADV_FREE} does. */
+    private final Set<Long> revokingWrites = new HashSet<>();
 
     Rewrites(MmuChecks checks) {
         this.checks = checks;
@@ -32,6 +37,9 @@ final class Rewrites {
             sections.remove(unlock.thread());
         } else if (event instanceof MmuEvent.Returned back) {
             sections.remove(back.thread());
+            revokingWrites.remove(back.thread());
+        } else if (event instanceof MmuEvent.Revoking call && !call.reads()) {
+            revokingWrites.add(call.thread());
         }
     }
 
@@ -69,14 +77,16 @@ final class Rewrites {
         }
 
         private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
-            boolean aged =
-                    !now.young() && old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
+            boolean inPlace = old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
+            boolean aged = inPlace && !now.young();
+            // MADV_FREE may clear the two bits in either order.
+            boolean freed = aged || inPlace && revokingWrites.contains(store.thread());
             if (was.written()) {
                 checks.expect(MmuRule.DIRTY_STATE_IS_KEPT, null);
             }
             if (now.written()) {
                 cleaned.remove(now.frame());
-            } else if (was.written() && !(aged && checks.exempts(Exemption.LAZY_FREE))) {
+            } else if (was.written() && !(freed && checks.exempts(Exemption.LAZY_FREE))) {
                 cleaned.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
             }
             if (was.young() && (was.contiguous() || now.contiguous()) && !aged) {

@@ -405,6 +405,12 @@ class MmuChecksTest {
                 .as("a fault")
                 .isEmpty();
         needs(Exemption.LAZY_FREE, rule, store(PTE, DIRTY, page(1024, "clean old")), folio);
+        needs(
+                Exemption.LAZY_FREE,
+                rule,
+                new MmuEvent.Revoking(PTE.asid(), 0, 0, false, THREAD),
+                store(PTE, DIRTY, page(1024, "clean")),
+                folio);
     }
 
     @Test
