@@ -131,6 +131,17 @@ public final class Judge {
         if (familiar && !runsPatch(unpatched, cut)) {
             return known(finding, Rule.NO_CHANGED_CODE);
         }
+        int readings = cut.readingsOn(tested);
+        if (familiar && ours.crashed() && ours.call() == 0 && readings > 0) {
+            // The crash has come while a leak check repeated the calls, so the base gets as many runs.
+            Failure late = cut.runOn(unpatched, Runner.LEAK_READINGS).failure();
+            if (late != null && late.sameAs(ours) && late.crashed()) {
+                return known(finding, Rule.SAME_ON_BASE);
+            }
+            if (late != null && late.kind() == Failure.Kind.LEAK) {
+                return new Unconfirmed(finding, Reason.BASE_FAILS_OTHERWISE);
+            }
+        }
         Failure theirs = otherThanLeak(unpatched, cut);
         if (theirs != null) {
             if (lacksFeature(unpatched, finding)) {
@@ -144,7 +155,6 @@ public final class Judge {
                 return new Unconfirmed(finding, Reason.BASE_FAILS_OTHERWISE);
             }
         }
-        int readings = cut.readingsOn(tested);
         Finding retimed = Timing.vary(unpatched, cut, variant -> showsAgain(unpatched, variant, readings));
         if (retimed != null) {
             return errorPaths(tested, finding) > errorPaths(unpatched, retimed)

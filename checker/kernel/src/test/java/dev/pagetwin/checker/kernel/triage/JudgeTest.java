@@ -339,4 +339,12 @@ class JudgeTest {
     void aReportNamesTheRule() {
         assertThat(Rule.OTHER_TIMING.text()).contains("timing: the base fails");
     }
+
+    @Test
+    void aKnownCrashThatFollowsALeakOfTheBaseIsNotBlamedOnThePatch() {
+        String late = "late-warning f on mlock";
+        assertThat(reason(judgement(late, "leak pages on mlock", "WARNING in f")))
+                .isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+        assertThat(judgement(late, "leak pages on mlock")).isInstanceOf(New.class);
+    }
 }
