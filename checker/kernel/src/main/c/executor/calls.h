@@ -638,7 +638,7 @@ static long protect_written(const struct call *call)
 {
 	struct page_scan scan = { .flags = PM_SCAN_WP_MATCHING | PM_SCAN_CHECK_WPASYNC };
 
-	return status(scan_pages(call, scan));
+	return scan_pages(call, scan);
 }
 
 /* A PTE marker counts as swapped. */

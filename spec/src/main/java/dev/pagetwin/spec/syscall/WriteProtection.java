@@ -20,8 +20,12 @@ final class WriteProtection {
             (memory, call) ->
                     memory.update(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
 
-    /** {@code PM_SCAN_WP_MATCHING} for the written pages. Releases differ in whether an empty PTE is one. */
-    static final Rule SCAN = Rule.changing(REGISTERED, Rule.eachPage(page -> protect(page, true, true)))
+    /** {@code PM_SCAN_WP_MATCHING} for the written pages, whose number it returns. Releases differ in whether an empty PTE is one. */
+    static final Rule SCAN = new Rule(
+                    REGISTERED,
+                    Rule.ALWAYS,
+                    WriteProtection::reportsWrites,
+                    Rule.eachPage(page -> protect(page, true, true)))
             .requiring((memory, call) -> async(memory));
 
     /** The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected. */
@@ -89,6 +93,17 @@ final class WriteProtection {
             Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == (found == most));
             return left.isEmpty() ? page : new Page(page.vma(), left);
         });
+    }
+
+    /** Only a private page that is not all zeros is sure to have a PTE. */
+    private static Memory reportsWrites(Memory memory, Call call, Observation seen) throws Violation {
+        long written = IntStream.range(0, call.len())
+                .mapToObj(i -> memory.page(call.range().page(i)).now())
+                .filter(values -> !Sets.any(
+                        values,
+                        value -> value.writeProtected() || value.anon() == null || Content.ZERO.equals(value.anon())))
+                .count();
+        return seen.result() >= (seen.mayFail() ? 0 : written) ? memory : Rule.returns(written, memory, seen);
     }
 
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {

@@ -181,7 +181,8 @@ class OracleTest {
             [tracking=async] PROTECT; load va=2; mprotect; uffd.protected len=3 | returns 3 | returns 2 | WRONG_RESULT
             [tracking=async] PROTECT; madvise.populate-write; uffd.protected len=3 | returns 2, returns 3 | returns 1 | WRONG_RESULT
             [tracking=async] PROTECT; madvise.dontneed; uffd.protected | ok | returns 1 | WRONG_RESULT
-            [tracking=async] PROTECT; store data=7; uffd.scan; uffd.protected | returns 1 | ok | WRONG_RESULT
+            [tracking=async] PROTECT; store data=7; uffd.scan len=3 | returns 1 | ok | WRONG_RESULT
+            [tracking=async] PROTECT; store data=7; uffd.scan: returns 1; uffd.protected | returns 1 | ok | WRONG_RESULT
             uffd.register va=2; uffd.copy va=2: returns 1; load va=2 | data 200 | data 0 | LOST_DATA
             uffd.register va=2; uffd.zero va=2 | returns 1 | returns 2 | WRONG_RESULT
             uffd.register; uffd.zero | returns -17 | returns 1 | WRONG_RESULT

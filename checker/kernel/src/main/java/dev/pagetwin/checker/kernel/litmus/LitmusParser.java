@@ -192,11 +192,25 @@ final class LitmusParser {
         if (after == null) {
             throw mistake(
                     whole,
-                    "found " + whole.text
-                            + ", expected a call that the specification defines for the VMAs at this point"
-                            + (memory.unchecked() ? "" : ", or setup unchecked=yes"));
+                    "found " + whole.text + ", expected "
+                            + remedy(memory, call.with(Arg.RACE, 0), made.subList(0, index)));
         }
         return after;
+    }
+
+    /** One setting or argument with which a call would be defined, if there is one. */
+    private static String remedy(Memory memory, Call call, List<Call> earlier) {
+        for (Arg arg : List.of(Arg.RAM, Arg.TRACKING, Arg.PREFERRED)) {
+            for (String word : arg.words()) {
+                Program other =
+                        new Program(memory.setup().with(arg, word), earlier).then(List.of(call.with(arg, word)));
+                if (other.equals(other.defined())) {
+                    return "it with " + (call.type().takes(arg) ? "" : "setup ") + arg.text() + "=" + word;
+                }
+            }
+        }
+        return "a call that the specification defines with these arguments, VMAs and settings"
+                + (memory.unchecked() ? "" : ", or setup unchecked=yes");
     }
 
     private void checkRaces(Program program) {

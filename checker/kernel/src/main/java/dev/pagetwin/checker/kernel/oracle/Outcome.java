@@ -91,7 +91,15 @@ public record Outcome(
             Program program, Trace trace, int pageSize, Map<Trace, Prefix> prefixes, Consumer<String> counter) {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
-            return of(program, trace, 0, null, "the kernel refused the setup");
+            return of(
+                    program,
+                    trace,
+                    0,
+                    null,
+                    "the kernel refused the setup"
+                            + (program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM)
+                                    ? "; it needs ram=gigantic"
+                                    : ""));
         }
         Trace earlier = trace.earlier();
         Prefix prefix = earlier == null ? null : prefixes.get(earlier);

@@ -73,7 +73,7 @@ public final class Replay implements Strategy {
         private static void run(Worker worker, Promise promise, Program written) {
             Capabilities kernel = worker.kernels().features();
             Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
-            if (kernel.lacks(program) == null && !worker.requested()) {
+            if (kernel.lacks(program) == null && !program.uses(Arg.RAM) && !worker.requested()) {
                 Outcome outcome = worker.tested().runner().run(program);
                 worker.result().branches().addAll(outcome.trace().branches());
                 worker.report(List.of(), outcome, null);

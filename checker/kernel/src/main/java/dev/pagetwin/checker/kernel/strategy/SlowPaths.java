@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.strategy;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
 import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.search.Agenda;
@@ -29,9 +30,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -99,28 +100,31 @@ public final class SlowPaths implements Strategy {
         planHibernations();
     }
 
-    /** States that differ from the default in one value take turns with leak checks of each way to end. */
+    /** Few will run. So the promise's many kinds of page come first, and the dimensions take turns with their least usual values. */
     private void planHibernations() {
+        Promise.ALL.stream()
+                .flatMap(promise -> promise.programs().stream())
+                .filter(program -> program.uses(Arg.RAM) && kernel.lacks(program) == null)
+                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), false)));
+        List<Dimension.Value> values = new ArrayList<>();
+        DIMENSIONS.forEach(name -> values.addAll(valuesLike(StartState.DEFAULT.get(name))));
+        values.sort(Comparator.comparingInt(
+                value -> valuesLike(value).size() - valuesLike(value).indexOf(value)));
         Deque<Call> endings = new ArrayDeque<>(
                 List.of(HIBERNATE.with(Arg.FAIL_NTH, 8), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
-        Set<StartState> starts = new LinkedHashSet<>();
-        for (String name : DIMENSIONS) {
-            List<Dimension.Value> values =
-                    Dimension.ALL.get(StartState.DEFAULT.get(name).dimension()).values();
-            // Few will run, so the least usual come first.
-            for (int i = values.size() - 1; i > 0; i--) {
-                Stream.ofNullable(corpus.valid().vary(StartState.DEFAULT, List.of(values.get(i))))
-                        .filter(one -> !one.is("tags=none") || one.is("guest=tagging"))
-                        .forEach(starts::add);
-            }
-        }
-        StartState manyPages = StartState.parse("folio=contpte");
-        for (StartState one : starts) {
-            hibernation(one, HIBERNATE, false);
-            Stream.ofNullable(endings.poll())
-                    .forEach(
-                            call -> hibernation(kernel.has(Feature.MTHP) ? manyPages : StartState.DEFAULT, call, true));
-        }
+        StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
+        values.stream()
+                .flatMap(value -> Stream.ofNullable(corpus.valid().vary(StartState.DEFAULT, List.of(value))))
+                .filter(one -> !one.is("tags=none") || one.is("guest=tagging"))
+                .distinct()
+                .forEach(one -> {
+                    hibernation(one, HIBERNATE, false);
+                    Stream.ofNullable(endings.poll()).forEach(call -> hibernation(manyPages, call, true));
+                });
+    }
+
+    private static List<Dimension.Value> valuesLike(Dimension.Value value) {
+        return Dimension.ALL.get(value.dimension()).values();
     }
 
     private void hibernation(StartState in, Call call, boolean leaks) {

@@ -43,7 +43,7 @@ public class PromiseTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("promises")
     void hasARuleABugAndDefinedProgramsOrSaysWhyNot(Promise promise) throws Exception {
-        if (promise.programs().isEmpty() && !promise.name().equals(Feature.HIBERNATION.text())) {
+        if (promise.programs().isEmpty()) {
             assertThat(promise.gap()).isNotEmpty();
             assertThat(promise.rule() + promise.bug()).isEmpty();
             return;

@@ -158,7 +158,7 @@ public final class FakeSearch implements Scheduler.Listener {
             case FAULT_INJECTION -> new FaultInjection(corpus, List.of(), dice.split());
             case RACES -> new Races(corpus, dice.split());
             case RANDOM -> new RandomPrograms(corpus, starts, dice.split());
-            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), false);
+            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), true);
         };
     }
 

@@ -54,8 +54,9 @@ class SchedulerTest {
     @Test
     void eachStrategyGetsItsShare() {
         Map<Name, Strategy> all = Stream.of(Name.values()).collect(Collectors.toMap(name -> name, any -> ENDLESS));
+        int parts = Stream.of(Name.values()).mapToInt(Budget::share).sum();
         assertThat(FakeSearch.of("", null).run(Budget.of(STEPS), all).rows())
-                .allMatch(row -> Math.abs(100 * row.cost() / STEPS - Budget.share(row.strategy())) <= 2);
+                .allMatch(row -> Math.abs(parts * row.cost() / STEPS - Budget.share(row.strategy())) <= 2);
     }
 
     @Test
