@@ -29,6 +29,7 @@ class LitmusTest {
             setup                                      | t:2:1: found the end of the file
             mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?
             mmap len=2 mte=true                        | t:1:12: found mte=true, expected no, yes
+            hibernate                                  | t:1:1: found hibernate, expected it with setup ram=large
             mmap; setup                                | t:2:1: found setup, expected only one
             mmap len=$n                                | t:1:10: found $n, expected a variable
             for n in 1,2; mmap                         | t:1:5: found n, expected a variable that a call uses

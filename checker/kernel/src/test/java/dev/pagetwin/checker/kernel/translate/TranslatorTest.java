@@ -30,7 +30,7 @@ class TranslatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4096, 131", "16384, 109", "65536, 109"})
+    @CsvSource({"4096, 131", "16384, 110", "65536, 110"})
     void committedCounterexamplesStayTranslatable(int pageSize, int expected) throws Exception {
         int translated = 0;
         for (String directory : List.of("adi", "contpte", "mte", "tagstorage")) {
