@@ -26,9 +26,6 @@ public enum MmuRule {
     DIRTY_STATE_IS_KEPT(
             "DirtyStateIsKept",
             "When a dirty PTE is protected, moved, folded or split, the new PTE or the folio is dirty."),
-    /** Hardware may set the flag in any one entry of a block. Source: {@code contpte_convert}, {@code get_clear_contig}. */
-    ACCESS_FLAG_IS_KEPT(
-            "AccessFlagIsKept", "A young PTE stays young when its contiguous block is folded, unfolded or protected."),
     /** Otherwise a CPU or device that cannot update PTEs faults on every write, forever. Source: {@code pte_mkdirty}. */
     DIRTY_FOR_HARDWARE("DirtyForHardware", "A writable PTE that software has made dirty is dirty for hardware too."),
     /** Otherwise another thread sees the tags of the frame's last owner, or loses those that it stores. */

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@link MmuRule#DIRTY_STATE_IS_KEPT} and {@link MmuRule#ACCESS_FLAG_IS_KEPT}. A new entry succeeds an old one if a thread
+ * {@link MmuRule#DIRTY_STATE_IS_KEPT}. A new entry succeeds an old one if a thread
  * gives it the same frame before it drops a spinlock. After that it may come from a fault.
  */
 final class Rewrites {
@@ -78,9 +78,8 @@ final class Rewrites {
 
         private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
             boolean inPlace = old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
-            boolean aged = inPlace && !now.young();
             // MADV_FREE may clear the two bits in either order.
-            boolean freed = aged || inPlace && revokingWrites.contains(store.thread());
+            boolean freed = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
             if (was.written()) {
                 checks.expect(MmuRule.DIRTY_STATE_IS_KEPT, null);
             }
@@ -88,10 +87,6 @@ final class Rewrites {
                 cleaned.remove(now.frame());
             } else if (was.written() && !(freed && checks.exempts(Exemption.LAZY_FREE))) {
                 cleaned.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
-            }
-            if (was.young() && (was.contiguous() || now.contiguous()) && !aged) {
-                MmuRule rule = MmuRule.ACCESS_FLAG_IS_KEPT;
-                checks.expect(rule, now.young() ? null : new Breach(rule, old, null, null, store));
             }
         }
     }

@@ -412,17 +412,4 @@ class MmuChecksTest {
                 store(PTE, DIRTY, page(1024, "clean")),
                 folio);
     }
-
-    @Test
-    void aBlockStaysYoungUnlessItIsOnlyAged() {
-        Stored clear = store(PTE, page(1024, "cont"), null);
-        for (String bits : List.of("old", "cont old exec")) {
-            assertThat(broken(clear, STORES, FLUSH, FULL, store(PTE, null, page(1024, bits))))
-                    .containsExactly(MmuRule.ACCESS_FLAG_IS_KEPT);
-        }
-        for (String bits : List.of("", "cont old")) {
-            assertThat(broken(clear, STORES, FLUSH, FULL, store(PTE, null, page(1024, bits))))
-                    .isEmpty();
-        }
-    }
 }

@@ -79,7 +79,6 @@ public final class BreachReport {
             case NO_REUSE_BEFORE_FLUSH -> "a frame is reused while " + old;
             case NO_LOST_DIRTY_BIT -> "a plain store overwrites an entry that hardware may have made dirty";
             case DIRTY_STATE_IS_KEPT -> "a dirty entry is replaced by a clean one, and its folio is clean";
-            case ACCESS_FLAG_IS_KEPT -> "a young entry is replaced by an old one";
             case DIRTY_FOR_HARDWARE -> "a writable entry has PTE_DIRTY, and is read-only for hardware";
             case TAGS_BEFORE_MAPPING -> "a tagged page is mapped before its tags are written";
             case BARRIER_AFTER_TAGS -> "a tagged page is mapped with no barrier after its tags";

@@ -42,7 +42,6 @@ public record RuleRow(String name, String sentence, String bug, String modelBug,
             case NO_LOST_DIRTY_BIT ->
                 new RuleRow(rule, "contpte-plain-store", "cold-not-atomic", "only where a write races with ageing");
             case DIRTY_STATE_IS_KEPT -> new RuleRow(rule, rule.title(), "convert-forgets-dirty", COMPARED);
-            case ACCESS_FLAG_IS_KEPT -> new RuleRow(rule, rule.title(), "convert-forgets-young", COMPARED);
             case DIRTY_FOR_HARDWARE -> new RuleRow(rule, rule.title(), "set-keeps-rdonly", SAME);
             case TAGS_BEFORE_MAPPING ->
                 new RuleRow(rule, rule.title(), "collapse-flags-a-hole", "by FlagAfterTags and ExposedTagsAreValid");

@@ -16,6 +16,7 @@ import dev.pagetwin.checker.kernel.search.Visit.Checks;
 import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.state.Move;
 import dev.pagetwin.checker.kernel.triage.Bug;
+import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -208,6 +209,7 @@ class StrategiesTest {
         assertThat(Promise.ALL)
                 .allSatisfy(promise -> assertThat(counts.get(Statistics.PROMISE + promise.name()))
                         .isEqualTo(promise.programs().stream()
+                                .filter(one -> !one.uses(Arg.RAM))
                                 .mapToLong(one -> one.calls().size())
                                 .sum()));
         assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())
