@@ -19,6 +19,7 @@ import dev.pagetwin.checker.kernel.search.Patch;
 import dev.pagetwin.checker.kernel.search.Scheduler;
 import dev.pagetwin.checker.kernel.search.Strategy;
 import dev.pagetwin.checker.kernel.search.Strategy.Name;
+import dev.pagetwin.checker.kernel.search.Transition;
 import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.state.StartState;
 import dev.pagetwin.checker.kernel.state.State;
@@ -56,6 +57,7 @@ final class KernelSearch {
      * @param features those of the base, given those of the tested kernel
      * @param incomplete whether changed lines that did not run are worth a longer search
      * @param files those that the patch changes
+     * @param leads transitions to make before those of the index
      */
     record Tree(
             Path cache,
@@ -64,7 +66,8 @@ final class KernelSearch {
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
-            List<String> files) {}
+            List<String> files,
+            List<State> leads) {}
 
     /** That of the search that {@code --resume} goes on with. */
     private record Seed(long value) {}
@@ -126,9 +129,9 @@ final class KernelSearch {
                 : index.starts();
         Predicate<KernelFunction> changed = one -> changedFunctions.contains(one.name())
                 || one.has(campaign.patch().old());
-        List<State> seeds = index == null
+        List<State> seeds = index == null || tree == null
                 ? List.of()
-                : index.entering(changed).stream()
+                : Stream.concat(tree.leads.stream(), index.entering(changed).stream())
                         .filter(one -> valid.test(one.start()))
                         .toList();
         Set<Name> chosen = target.search().strategies();
@@ -175,6 +178,16 @@ final class KernelSearch {
         Stream.ofNullable(index).forEach(known -> known.failures().forEach(triage::failsOnBase));
         Budget budget = budget(context, tree == null ? Budget.FOR_KERNEL : Budget.FOR_PATCH);
         search(strategies, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
+    }
+
+    /** The transitions that ran changed code and were the first to do something. The last move of each is its call. */
+    List<State> hits() {
+        return corpus.entries().stream()
+                .map(Corpus.Entry::transition)
+                .filter(Transition::ranPatch)
+                .map(one -> one.from().then(one.move()))
+                .distinct()
+                .toList();
     }
 
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */

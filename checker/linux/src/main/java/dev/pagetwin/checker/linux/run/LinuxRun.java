@@ -11,6 +11,7 @@ import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.search.Budget;
+import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Timing;
@@ -98,8 +99,9 @@ final class LinuxRun implements AutoCloseable {
     /** A base kernel that boots. */
     private record Base(Build build, VmConfig vm, Runner runner, PatchCoverage reversed) {}
 
-    /** What the searches have found and run so far. */
-    private record Findings(List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples) {}
+    /** What the searches have found and run so far. The {@code leads} have run deleted lines, on the base alone. */
+    private record Findings(
+            List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples, List<State> leads) {}
 
     /** What a command does for changed lines that its own programs have not run. */
     private enum Mode {
@@ -116,7 +118,7 @@ final class LinuxRun implements AutoCloseable {
         this.request = target.request();
         summary = new KernelSummary();
         values = KnobValues.NONE;
-        all = new Findings(new ArrayList<>(), new BitSet(), new BitSet(), new ArrayList<>());
+        all = new Findings(new ArrayList<>(), new BitSet(), new BitSet(), new ArrayList<>(), new ArrayList<>());
         gate = new CoverageGate(request.failUnder());
         series = SeriesReader.read(request.tree(), request.patch(), System.in);
         kernels = new LinuxKernels(target, series, given);
@@ -178,7 +180,7 @@ final class LinuxRun implements AutoCloseable {
                 given.threads(),
                 given.out(),
                 OverallProgress.further(
-                        given, values.equals(KnobValues.NONE) ? "on the base" : "with other knob values"),
+                        given, values.equals(KnobValues.NONE) ? "for deleted lines" : "with other knob values"),
                 given.stop(),
                 values.in(given.baseline()),
                 given.errors());
@@ -256,7 +258,14 @@ final class LinuxRun implements AutoCloseable {
         List<String> files =
                 series.changes().stream().map(Series.FileChange::path).toList();
         return new KernelSearch.Tree(
-                base.directory(), indexBudget, LinuxKernels.seed(base), features, policy, incomplete, files);
+                base.directory(),
+                indexBudget,
+                LinuxKernels.seed(base),
+                features,
+                policy,
+                incomplete,
+                files,
+                List.copyOf(all.leads()));
     }
 
     KernelReport explore(ExploreRequest how) {
@@ -475,7 +484,7 @@ final class LinuxRun implements AutoCloseable {
         }
         CoverageReport report = base == null
                 ? DeletedLines.withoutBase(coverage.measure(all.ran()))
-                : withDeletedLines(mode, base, coverage);
+                : withDeletedLines(mode, runner.image().changedCode(), base, coverage);
         return covered(all.tests(), report, "no new failure");
     }
 
@@ -538,22 +547,22 @@ final class LinuxRun implements AutoCloseable {
     /** Returns the results that can change the verdict. Each names the values of the knobs. */
     private List<TestResult> searchAgain(BitSet changedCode, Base base, PatchCoverage coverage) {
         Runner runner = runner(vm(patched).withChangedCode(changedCode));
-        String with = "with" + values.options("", "");
+        String with = values.equals(KnobValues.NONE) ? "" : "with" + values.options("", "") + "\n";
         try {
             return test(runner, base, coverage, run -> new KernelSearch(run).check(tree(base, incomplete(coverage))))
                     .stream()
                     .filter(test -> test.isNewFailure() || test.verdict() == Verdict.INCONCLUSIVE)
-                    .map(test -> test.withDetail(with + "\n" + test.detail()))
+                    .map(test -> test.withDetail(with + test.detail()))
                     .toList();
         } catch (BadInput refused) {
             return List.of(
                     TestResult.of("knobs", Verdict.INCONCLUSIVE, "the kernel does not take these values together")
-                            .withDetail(with + "\n" + refused.getMessage()));
+                            .withDetail(with + refused.getMessage()));
         }
     }
 
     /** The base runs samples of the searches, and is searched itself if the verdict hangs on that. */
-    private CoverageReport withDeletedLines(Mode mode, Base base, PatchCoverage coverage) {
+    private CoverageReport withDeletedLines(Mode mode, BitSet changedCode, Base base, PatchCoverage coverage) {
         DeletedLines deleted = new DeletedLines(coverage, base.reversed());
         CoverageReport added = coverage.measure(all.ran());
         // After a search, what this runner has run depends on the cache.
@@ -574,6 +583,15 @@ final class LinuxRun implements AutoCloseable {
                 ran.or(further.searchBase(base, missed, passes.negate()));
             }
         }
+        // A deleted line is tested only when the patched kernel has made the calls that ran it.
+        if (!all.leads().isEmpty() && goesOn()) {
+            try (LinuxRun further = new LinuxRun(this, KnobValues.NONE, share(false))) {
+                all.tests().addAll(further.searchAgain(changedCode, base, coverage));
+                List<TestResult> changes = further.summary.changes();
+                summary.compared(changes, request.noFunctionalChange());
+                changes.stream().filter(change -> !change.isNewFailure()).forEach(all.tests()::add);
+            }
+        }
         return deleted.addTo(added, ran);
     }
 
@@ -581,13 +599,11 @@ final class LinuxRun implements AutoCloseable {
     private BitSet searchBase(Base base, BitSet changedCode, Predicate<BitSet> incomplete) {
         VmConfig vm = base.vm().withChangedCode(changedCode);
         KernelSearch.Tree tree = tree(base.build(), UnaryOperator.identity(), SearchReport.Policy.LENIENT, incomplete);
-        return KernelRun.run(
-                        kernel(vm, base),
-                        runner(vm),
-                        base.runner(),
-                        context,
-                        summary,
-                        run -> new KernelSearch(run).check(tree))
+        return KernelRun.run(kernel(vm, base), runner(vm), base.runner(), context, summary, run -> {
+                    KernelSearch ofBase = new KernelSearch(run);
+                    ofBase.check(tree);
+                    all.leads().addAll(ofBase.hits());
+                })
                 .coverage();
     }
 
