@@ -113,6 +113,10 @@ public final class Judge {
         }
         Finding shrunk = Shrinker.shrink(tested, kernel, stop, found, any -> true, any -> false);
         if (failsAlike(unpatched, shrunk)) {
+            if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
+                // The crash needs none of the calls that run the patch. On the base, these only hide it.
+                return known(shrunk, Rule.SAME_ON_BASE);
+            }
             // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
             remember(shrunk.signature());
             shrunk = Shrinker.shrink(tested, kernel, stop, found, next -> !failsAlike(unpatched, next), any -> false);

@@ -291,6 +291,30 @@ class JudgeTest {
         assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_WAY_TO_KNOWN_CRASH);
     }
 
+    /** On the base, munlock hides the bug. On the patched kernel it does not. */
+    @ParameterizedTest
+    @CsvSource({
+        "warning f on mlock, MUNLOCK, Known",
+        "warning f on mlock, MLOCK, Unconfirmed",
+        "wrong-result on mlock, MUNLOCK, New"
+    })
+    void aCrashIsTheBasesIfItsShrunkProgramRunsNoChangedLine(String bug, CallType changed, String expected) {
+        Judge judge = new Judge(
+                runner(bug), ALL_FEATURES, runner(bug + " unless munlock"), marksOf(changed), List.of(), Stop.NEVER);
+        Program program = Program.parse("setup; mmap; munlock; mlock");
+        assertThat(judge.judge(finding(bug, program), true).getClass().getSimpleName())
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void theBaseGetsAsManyRunsToShowALateCrash() {
+        String patched = "late-warning 2 f on mlock; cache 7 kmalloc-128 objects on mlock";
+        assertThat(rule(judgement(patched, patched.replace("2 f", "6 f"), "WARNING in f")))
+                .isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judgement(patched, patched.replace("2 f", "999 f"), "WARNING in f"))
+                .isInstanceOf(New.class);
+    }
+
     @Test
     void aLeakOnMoreErrorPathsIsUnconfirmed() {
         String base = "leak pages on munmap fail-nth=2";

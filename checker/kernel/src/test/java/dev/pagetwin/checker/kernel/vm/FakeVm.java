@@ -226,7 +226,8 @@ public final class FakeVm implements Vm {
     private Map<Integer, List<SeededBug>> striking(List<Call> calls) {
         Map<Integer, List<SeededBug>> striking = new HashMap<>();
         for (SeededBug bug : kernel.bugs()) {
-            if (bug.after().isEmpty() || state.armed.contains(bug)) {
+            if ((bug.after().isEmpty() || state.armed.contains(bug))
+                    && kernel.completions(bug.unless(), calls).isEmpty()) {
                 kernel.completions(bug.trigger(), calls)
                         .forEach(index -> striking.computeIfAbsent(index, any -> new ArrayList<>())
                                 .add(bug));
@@ -332,7 +333,8 @@ public final class FakeVm implements Vm {
     Answer answerSettle() {
         Answer answer = newAnswer();
         kernel.bugs().stream()
-                .filter(bug -> bug.effect() == Effect.LATE_WARNING && state.strikes.containsKey(bug))
+                .filter(bug ->
+                        bug.effect() == Effect.LATE_WARNING && state.strikes.getOrDefault(bug, 0) >= bug.amount())
                 .forEach(bug -> answer.console.append(warning(bug)));
         return answer.ending(Protocol.Message.READY);
     }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A bug of a {@link FakeKernel}, written as {@code EFFECT [AMOUNT] [SUBJECT] on CALL, ... [after CALL, ...]}.
+ * A bug of a {@link FakeKernel}, written as {@code EFFECT [AMOUNT] [SUBJECT] on CALL, ... [after CALL, ...] [unless CALL, ...]}.
  *
  * <pre>
  * lost-data on setup zswap=yes, madvise.pageout, read
@@ -24,9 +24,12 @@ import java.util.stream.Stream;
  * @param trigger a subsequence of a program, its setup included. The bug strikes at each call that completes it. See
  *     {@link FakeKernel#matches}.
  * @param after a subsequence of an earlier program since the initial state; may be empty
+ * @param unless a subsequence that hides the bug in its program; may be empty
  */
-public record SeededBug(Effect effect, int amount, String subject, List<Call> trigger, List<Call> after) {
-    private static final Pattern SYNTAX = Pattern.compile("(\\S+)(?: (\\d+))? ?(.*?) on (.+?)(?: after (.+))?");
+public record SeededBug(
+        Effect effect, int amount, String subject, List<Call> trigger, List<Call> after, List<Call> unless) {
+    private static final Pattern SYNTAX =
+            Pattern.compile("(\\S+)(?: (\\d+))? ?(.*?) on (.+?)(?: after (.+?))?(?: unless (.+))?");
     private static final Map<String, LeakCounter.Term> COUNTERS = new ConcurrentHashMap<>();
 
     public enum Effect {
@@ -40,7 +43,7 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
         WARNING,
         PANIC,
         STALL,
-        /** A warning in deferred work. */
+        /** A warning in deferred work, once it has struck so many times. */
         LATE_WARNING,
         /** The leak counter grows by the amount. */
         LEAK,
@@ -86,7 +89,8 @@ public record SeededBug(Effect effect, int amount, String subject, List<Call> tr
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("found " + parts.group(1) + ", expected an effect"));
         int amount = parts.group(2) == null ? 1 : Integer.parseInt(parts.group(2));
-        return new SeededBug(effect, amount, parts.group(3), calls(parts.group(4)), calls(parts.group(5)));
+        return new SeededBug(
+                effect, amount, parts.group(3), calls(parts.group(4)), calls(parts.group(5)), calls(parts.group(6)));
     }
 
     private static List<Call> calls(String text) {
