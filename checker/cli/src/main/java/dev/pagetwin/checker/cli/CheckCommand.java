@@ -34,6 +34,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples:",
+            "  pagetwin check --linux .",
             "  pagetwin check --steps 2000000 --seed 1",
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar",
             "  pagetwin check --for 8h --resume ~/pagetwin-run --html ~/pagetwin-run/report"

@@ -79,5 +79,9 @@ public final class SourceTrees {
         if (!result.succeeded()) {
             throw new SetupException(archive + ": cannot be unpacked, " + result.errorLine());
         }
+        // Debian's packaging makes git ignore the whole tree. A partial tree has no such file.
+        new Subprocess("sed", "-i", "/^# Debian packaging/,$d", ".gitignore")
+                .in(to)
+                .run(work, LIMIT);
     }
 }

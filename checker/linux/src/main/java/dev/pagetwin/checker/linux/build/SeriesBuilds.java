@@ -92,7 +92,8 @@ final class SeriesBuilds {
         Matcher matcher =
                 RELEASE.matcher(Snapshot.read(tree, version, "Makefile").text());
         if (!matcher.find()) {
-            throw new BadInput(tree + ": found no Makefile with VERSION and PATCHLEVEL, expected a Linux source tree");
+            throw new BadInput(
+                    tree + ": found no Makefile with VERSION and PATCHLEVEL, expected the top of a Linux source tree");
         }
         String release = matcher.group(1) + "." + matcher.group(2);
         if (release.matches("[0-5]\\..*|6\\.0")) {

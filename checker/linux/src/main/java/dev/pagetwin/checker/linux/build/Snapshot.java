@@ -6,6 +6,7 @@ import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.TreeFiles;
 import dev.pagetwin.checker.target.BadInput;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +28,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The sources of one version: the user's tree without its build products, plus an overlay. Only reads the tree. */
 final class Snapshot {
-    private static final List<String> BUILD_FILES = List.of("Makefile", "Kbuild", "Kconfig");
     private static final Set<String> PRODUCT_SUFFIXES = Set.of(
             "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
     /** Generated files for which kbuild leaves no .cmd file. */
@@ -92,7 +92,7 @@ final class Snapshot {
     private static String list(Path tree, Path scratch) throws IOException {
         List<String> command = new ArrayList<>(List.of("find", "-H"));
         try (Stream<Path> top = Files.list(tree)) {
-            top.filter(Snapshot::isSource).map(Directories::name).sorted().forEach(command::add);
+            top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
         }
         // A very recent file could change again within one tick of its clock, so its stamp is made unique.
         String expression = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o"
@@ -107,18 +107,6 @@ final class Snapshot {
         return result.out();
     }
 
-    /** The top level also collects patches, reports and O= directories. */
-    private static boolean isSource(Path top) {
-        String name = Directories.name(top);
-        if (!Files.isDirectory(top)) {
-            return name.matches("(Makefile|Kbuild|Kconfig|localversion).*");
-        }
-        return name.equals("include")
-                || name.matches("\\w.*")
-                        && !Files.isSymbolicLink(top.resolve("source"))
-                        && BUILD_FILES.stream().anyMatch(file -> Files.exists(top.resolve(file)));
-    }
-
     static boolean isProduct(String path, Map<String, String> all) {
         int start = path.lastIndexOf('/') + 1;
         String name = path.substring(start);
@@ -128,6 +116,7 @@ final class Snapshot {
                 || name.endsWith(".tab.h")
                 || name.endsWith(".tab.c")
                 || name.contains(".asn1.")
+                || TreeFiles.isOutput(path, all::containsKey)
                 || PRODUCT_NAMES.contains(name)
                 || PRODUCT_SUFFIXES.contains(name.substring(name.lastIndexOf('.') + 1))
                 || all.containsKey(path.substring(0, start) + "." + name + ".cmd");

@@ -35,14 +35,17 @@ final class Repository {
             return;
         }
         Map<String, Overlay.Entry> base = differing("HEAD");
+        Path tree = git.directory();
         for (String path : Git.fields(git.output(name, "", "ls-files", "-z", "--others", "--exclude-standard"))) {
-            if (SOURCE.matcher(path).matches()) {
+            if (SOURCE.matcher(path).matches()
+                    && TreeFiles.isSource(tree.resolve(path.split("/")[0]))
+                    && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)))) {
                 base.putIfAbsent(path, Versions.ABSENT);
             }
         }
         Map<String, Overlay.Entry> disk = new HashMap<>();
         for (String path : base.keySet()) {
-            disk.put(path, Versions.read(git.directory().resolve(path)));
+            disk.put(path, Versions.read(tree.resolve(path)));
         }
         if (!disk.equals(base)) {
             versions.base(base);

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.html.PatchPage;
+import dev.pagetwin.checker.linux.patch.TreeFiles;
 import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
@@ -29,8 +30,6 @@ import java.util.stream.Stream;
  * @param passed what a PASS says, such as {@code no new failure}
  */
 record KernelReport(KernelResult result, String passed) {
-    static final String FILE = "pagetwin-report.txt";
-
     private static final int LABEL_WIDTH = 10;
     /** The rest of 78 columns, or one longer word. */
     private static final Pattern LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
@@ -40,7 +39,7 @@ record KernelReport(KernelResult result, String passed) {
 
     /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
     RunResult written(RunContext context, boolean verbose) {
-        Path file = context.out().resolve(FILE);
+        Path file = context.out().resolve(TreeFiles.REPORT);
         boolean written = context.tryWrite(() -> Output.write(file, text()));
         List<String> lines = new ArrayList<>(verbose || !written ? complete() : lines(true, changes()));
         if (written) {

@@ -87,9 +87,25 @@ class SeriesReaderTest extends SeriesFixture {
         String before = sh("touch -t 200101010000 b.c; " + checksum);
         assertThat(read(null, "").patches()).isEmpty();
         assertThat(sh(checksum)).isEqualTo(before);
-        sh("echo 3 | tee b.c new.c notes.log");
+        sh("mkdir include; echo 3 | tee b.c include/new.h include/notes.log");
         Series series = read(null, "");
-        assertThat(series.changes()).extracting(Series.FileChange::path).containsExactly("b.c", "new.c");
+        assertThat(series.changes()).extracting(Series.FileChange::path).containsExactly("b.c", "include/new.h");
         assertThat(series.patched()).isEqualTo(Overlay.NONE);
+    }
+
+    @Test
+    void aWorktreeHasStagedUnstagedAndNewSourcesButNoOutputFiles() {
+        sh("mkdir mm; echo 0 | tee mm/Makefile mm/staged.c mm/edited.c mm/gone.c; echo '*.mod.c' >.gitignore");
+        history();
+        sh("""
+                git worktree add -q other; cd other; mkdir out
+                echo 1 | tee mm/staged.c mm/edited.c mm/new.c mm/new.cex mm/ti-adc12138.c mm/built.mod.c
+                git add mm/staged.c; rm mm/gone.c
+                echo 1 | tee test.c out/test.c mm/lost-tags-3af631fe.c mm/lost-tags-3af631fe.cex
+                """);
+        tree = tree.resolve("other");
+        assertThat(read(null, "").changes())
+                .extracting(Series.FileChange::path)
+                .containsExactly("mm/edited.c", "mm/gone.c", "mm/new.c", "mm/staged.c", "mm/ti-adc12138.c");
     }
 }

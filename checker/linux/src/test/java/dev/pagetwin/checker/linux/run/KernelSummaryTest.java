@@ -82,7 +82,7 @@ class KernelSummaryTest {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
         }
         RunResult result = summary.report(List.of(LOST), context(), "").written(context(), false);
-        Path file = out.resolve(KernelReport.FILE);
+        Path file = out.resolve("pagetwin-report.txt");
         assertThat(String.join("\n", new RunReport("check", result).summary(Colours.PLAIN)))
                 .containsSubsequence(
                         "lost tags",
