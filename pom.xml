@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>
@@ -30,8 +30,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.proc>none</maven.compiler.proc>
 
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.10.1</asm.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <axe.version>4.11.0</axe.version>
     <checkerframework.version>4.4.0</checkerframework.version>
@@ -40,33 +40,36 @@
     <!-- The compiler has no newer one, and all three must be of one version. -->
     <endive.version>1.0.0</endive.version>
     <gson.version>2.15.0</gson.version>
-    <jazzer.version>0.24.0</jazzer.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jmustache.version>1.16</jmustache.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <jsoup.version>1.16.1</jsoup.version>
-    <junit.version>5.14.4</junit.version>
+    <jsoup.version>1.24.1</jsoup.version>
+    <junit.version>5.14.5</junit.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <pitest.version>1.30.0</pitest.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- RELEASE would resolve to a preview. -->
     <spark.scala.version>2.13</spark.scala.version>
-    <spark.version>4.2.0</spark.version>
+    <spark.version>4.3.0</spark.version>
 
+    <!-- Newer asciidoctor, exec and license plugins need a newer Maven than that of Debian 12. -->
+    <asciidoctor-plugin.version>3.1.1</asciidoctor-plugin.version>
+    <assembly-plugin.version>3.8.0</assembly-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
-    <deploy-plugin.version>3.1.4</deploy-plugin.version>
-    <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
+    <deploy-plugin.version>3.2.0</deploy-plugin.version>
+    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <license-plugin.version>2.7.1</license-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
-    <site-plugin.version>3.21.0</site-plugin.version>
+    <site-plugin.version>3.22.0</site-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
 
@@ -77,7 +80,7 @@
 
     <!-- Whether jars name what they need, and where it is on this machine. -->
     <launcher.classpath>false</launcher.classpath>
-    <!-- The one jar that needs no other. -->
+    <!-- The all-in-one jars, and the release archive that holds one. -->
     <shade.skip>false</shade.skip>
   </properties>
 
@@ -428,6 +431,8 @@
                 <dependency>org.jsoup:jsoup</dependency>
                 <dependency>org.junit.platform:junit-platform-launcher</dependency>
                 <dependency>org.checkerframework:checker</dependency>
+                <!-- Writes the man pages during the build. -->
+                <dependency>info.picocli:picocli-codegen</dependency>
                 <!-- Used by profiles, as a script and as a program. -->
                 <dependency>com.deque.html.axe-core:selenium</dependency>
                 <dependency>com.code-intelligence:jazzer</dependency>

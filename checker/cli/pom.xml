@@ -6,12 +6,12 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>pagetwin-cli</artifactId>
   <name>pagetwin cli</name>
-  <description>The command line and the all-in-one jar.</description>
+  <description>The command line and the release archive.</description>
 
   <dependencies>
     <dependency>
@@ -36,6 +36,12 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli-codegen</artifactId>
+      <version>${picocli.version}</version>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Reads the pages that are written, and says what is not well-formed. -->
@@ -138,6 +144,97 @@
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>man-pages-and-completion</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${shade.skip}</skip>
+              <executable>${java.home}/bin/java</executable>
+              <classpathScope>test</classpathScope>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-classpath</argument>
+                <classpath/>
+                <argument>src/archive/java/GenerateHelp.java</argument>
+                <argument>${project.build.directory}/help</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.asciidoctor</groupId>
+        <artifactId>asciidoctor-maven-plugin</artifactId>
+        <version>${asciidoctor-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>roff</id>
+            <phase>package</phase>
+            <goals>
+              <goal>process-asciidoc</goal>
+            </goals>
+            <configuration>
+              <skip>${shade.skip}</skip>
+              <backend>manpage</backend>
+              <sourceDirectory>${project.build.directory}/help/adoc</sourceDirectory>
+              <outputDirectory>${project.build.directory}/help/share/man/man1</outputDirectory>
+              <attributes>
+                <mansource>pagetwin ${project.version}</mansource>
+                <reproducible>true</reproducible>
+              </attributes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <version>${assembly-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>archive</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <skipAssembly>${shade.skip}</skipAssembly>
+              <descriptors>
+                <descriptor>src/archive/assembly.xml</descriptor>
+              </descriptors>
+              <finalName>pagetwin-${project.version}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+              <tarLongFileMode>posix</tarLongFileMode>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>archive</id>
+            <phase>integration-test</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <test>ArchiveIT</test>
+              <systemPropertyVariables>
+                <pagetwin.version>${project.version}</pagetwin.version>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>pagetwin-dev</artifactId>
@@ -31,11 +31,6 @@
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli-codegen</artifactId>
-      <version>${picocli.version}</version>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>

@@ -10,18 +10,19 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
+    <pagetwin.version>1.0.0</pagetwin.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-impl</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
+      <version>${pagetwin.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-report</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
+      <version>${pagetwin.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

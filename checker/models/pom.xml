@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin-checker</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>pagetwin-models</artifactId>

@@ -12,7 +12,7 @@ class EngineTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "explore --engine spark | --engine spark: found no such engine on the class path; build it with: "
+                "explore --engine spark | --engine spark: found a build without Spark, expected a checkout of pagetwin after: "
                         + "mvn -B -Pspark -DskipTests package",
                 "explore --engine flink | --engine flink: found an unknown engine, expected local or spark",
                 "explore --shards 3 | --shards: found --engine local, expected --engine spark",

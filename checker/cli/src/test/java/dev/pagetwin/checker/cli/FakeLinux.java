@@ -136,7 +136,8 @@ final class FakeLinux implements AutoCloseable {
         }
     }
 
-    private String path() {
+    /** A PATH that starts with the fake tools. */
+    String path() {
         return root.resolve("bin") + ":" + System.getenv("PATH");
     }
 

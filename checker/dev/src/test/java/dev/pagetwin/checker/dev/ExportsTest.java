@@ -357,12 +357,4 @@ class ExportsTest {
                     .isEqualTo("unuse-forgets-restore\n");
         }
     }
-
-    @Test
-    void everyCommandHasAManualPage() throws IOException {
-        Ran ran = Dev.run("man", "--out", temp);
-        assertThat(ran.code()).isZero();
-        assertThat(names(temp)).contains("pagetwin.adoc", "pagetwin-show.adoc").doesNotContain("pagetwin-hunt.adoc");
-        assertThat(temp.resolve("pagetwin-check.adoc")).content().contains(":doctype: manpage", "--baseline");
-    }
 }

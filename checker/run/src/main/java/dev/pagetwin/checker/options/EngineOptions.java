@@ -72,7 +72,8 @@ public final class EngineOptions {
         if (found == null) {
             throw new BadInput("--engine " + engine + ": "
                     + (engine.equals(SPARK)
-                            ? "found no such engine on the class path; build it with: mvn -B -Pspark -DskipTests package"
+                            ? "found a build without Spark, expected a checkout of pagetwin after: "
+                                    + "mvn -B -Pspark -DskipTests package"
                             : "found an unknown engine, expected local or spark"));
         }
         Integer parts = shards;

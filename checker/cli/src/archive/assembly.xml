@@ -1,0 +1,72 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The release archive. Every mode is given, so that the builder's umask does not change it. -->
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+          xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 https://maven.apache.org/xsd/assembly-2.2.0.xsd">
+  <id>release</id>
+  <formats>
+    <format>tar.gz</format>
+  </formats>
+
+  <files>
+    <file>
+      <source>${project.basedir}/../pagetwin</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <!-- Where the README's commands expect it. -->
+      <source>${project.basedir}/../pagetwin</source>
+      <outputDirectory>checker</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>${project.basedir}/../docs/check-series</source>
+      <outputDirectory>checker/docs</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>${project.build.directory}/${project.build.finalName}-all.jar</source>
+      <outputDirectory>lib</outputDirectory>
+      <destName>pagetwin.jar</destName>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${project.build.outputDirectory}/META-INF/THIRD-PARTY.txt</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
+
+  <fileSets>
+    <fileSet>
+      <directory>${project.build.directory}/help/share</directory>
+      <outputDirectory>share</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <!-- These keep their paths, so that the links between pages work. -->
+      <directory>${project.basedir}/../..</directory>
+      <outputDirectory/>
+      <includes>
+        <include>LICENSE</include>
+        <include>README.md</include>
+        <include>.github/*.md</include>
+        <include>checker/**/*.md</include>
+        <include>checker/bench/**/*.tsv</include>
+        <include>checker/docs/**</include>
+        <include>checker/example/pom.xml</include>
+        <include>checker/example/src/**</include>
+        <include>counterexamples/**</include>
+        <include>findings/**</include>
+        <include>impl/*.md</include>
+        <include>spec/*.md</include>
+      </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+        <exclude>checker/docs/check-series</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
+</assembly>

@@ -1,0 +1,38 @@
+import dev.pagetwin.checker.cli.Commands;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.options.Interrupt;
+import dev.pagetwin.checker.options.Pagetwin;
+import dev.pagetwin.checker.target.Output;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.codegen.docgen.manpage.ManPageGenerator;
+
+/** A build step: writes the completion script, and the man pages as AsciiDoc, to the directory that is its argument. */
+final class GenerateHelp {
+    public static void main(String[] args) throws IOException {
+        Path out = Path.of(args[0]);
+        Directories.delete(out);
+        CommandLine pagetwin = Commands.USER.parser(new Pagetwin(new Interrupt(new PrintWriter(System.err))));
+
+        StringWriter completion = new StringWriter();
+        pagetwin.setOut(new PrintWriter(completion)).execute("completion");
+        Output.write(out.resolve("share/bash-completion/completions/pagetwin"), completion.toString());
+
+        for (CommandLine command : pagetwin.getSubcommands().values()) {
+            // The generator leaves out a footer without a heading.
+            UsageMessageSpec usage = command.getCommandSpec().usageMessage();
+            usage.footerHeading("Examples");
+            usage.footer(Stream.of(usage.footer())
+                    .filter(line -> !line.matches("(Examples?:)?"))
+                    .map(String::strip)
+                    .toArray(String[]::new));
+        }
+        System.exit(ManPageGenerator.generateManPage(
+                out.resolve("adoc").toFile(), null, new boolean[0], true, pagetwin.getCommandSpec()));
+    }
+}

@@ -1,0 +1,165 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.target.Output;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the release archive as a user would: from a path with a space, through a link, with an empty home. */
+class ArchiveIT {
+    private static final String VERSION = System.getProperty("pagetwin.version");
+    private static final Path CHECKOUT = Path.of(System.getProperty("pagetwin.root"));
+    private static final Pattern LINK = Pattern.compile("]\\(([^):#]+\\.(md|png|svg|tsv))[)#]");
+    private static final String OPTIONS = " --no-sandbox --fail-fast --strategy=random --steps=4000 --threads=1";
+
+    @TempDir
+    private static Path root;
+
+    private static Path installed;
+    private static FakeLinux linux;
+
+    @BeforeAll
+    static void unpack() throws IOException {
+        installed = root.resolve("my tools/pagetwin-" + VERSION);
+        linux = new FakeLinux(root, "warning old_bug on mlock, mremap");
+        Output.write(
+                root.resolve("wrong.patch"),
+                FakeLinux.patch("mm: warn", "mmap", FakeLinux.seed("warning new_bug on mlock")));
+        sh(0, """
+                mkdir home 'my tools'
+                tar -xf "$ARCHIVE" -C 'my tools'
+                ln -s "$INSTALLED/bin/pagetwin" bin
+                cd linux
+                git init -q; git config user.name test; git config user.email test@example.org
+                git add .; git commit -qm base; git tag base
+                git apply ../wrong.patch; git commit -qam 'mm: warn'; git tag series
+                git checkout -q base
+                """);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        linux.close();
+    }
+
+    private static String sh(int expectedCode, String script) {
+        Subprocess.Result result = new Subprocess("bash", "-ec", script)
+                .in(root)
+                .with("ARCHIVE", CHECKOUT + "/checker/cli/target/pagetwin-" + VERSION + ".tar.gz")
+                .with("INSTALLED", installed.toString())
+                .with("PATH", linux.path())
+                .with("HOME", root.resolve("home").toString())
+                .with("JAVA_HOME", System.getProperty("java.home"))
+                .with("PAGETWIN_KERNEL_CACHE", root.resolve("cache").toString())
+                .run(root, Duration.ofMinutes(10));
+        assertThat(result.code()).as("%s", result).isEqualTo(expectedCode);
+        return result.out();
+    }
+
+    private static void assumeInstalled(String tool) {
+        assumeTrue(!sh(0, "command -v " + tool + " || true").isEmpty(), tool + " is not installed");
+    }
+
+    @Test
+    void hasOneVersion() {
+        assertThat(sh(0, "pagetwin --version")).startsWith("pagetwin " + VERSION + ",");
+        assertThat(installed.resolve("checker/example/pom.xml"))
+                .content()
+                .contains("<pagetwin.version>" + VERSION + "<");
+        assertThat(installed.resolve("checker/docs/CHANGELOG.md")).content().contains("## " + VERSION);
+    }
+
+    @Test
+    void findsItsCounterexamples() {
+        assertThat(sh(0, "pagetwin replay unuse-forgets-restore --quiet")).isEqualTo("PASS: 1 REPRODUCED\n");
+        assertThat(installed.resolve("counterexamples/known/6.12.txt")).isNotEmptyFile();
+        assertThat(installed.resolve("counterexamples/litmus")).isNotEmptyDirectory();
+    }
+
+    @Test
+    void refusesAnOldJava() {
+        assertThat(sh(ExitCode.INTERNAL, """
+                install -D /bin/false old/bin/java; echo 'JAVA_VERSION="11.0.2"' >old/release
+                JAVA_HOME=old pagetwin --version 2>&1
+                """)).contains("Java 17 or later");
+    }
+
+    @Test
+    void hasLicencesAndCompletion() {
+        assertThat(installed.resolve("LICENSE")).hasSameBinaryContentAs(CHECKOUT.resolve("LICENSE"));
+        assertThat(installed.resolve("THIRD-PARTY.txt")).content().contains("picocli");
+        assertThat(installed.resolve("share/bash-completion/completions/pagetwin"))
+                .hasContent(sh(0, "pagetwin completion"));
+    }
+
+    @Test
+    void manFindsThePagesThroughPath() {
+        assertThat(installed.resolve("share/man/man1/pagetwin-check.1"))
+                .content()
+                .contains(".TH ", "\\-\\-baseline", ".SH \"EXAMPLES\"");
+        assumeInstalled("manpath");
+        assertThat(sh(0, "unset MANPATH; PATH=$INSTALLED/bin:$PATH manpath")).contains(installed + "/share/man");
+    }
+
+    @Test
+    void linksToPagesAndPicturesWork() throws IOException {
+        List<Path> pages = Directories.files(installed).stream()
+                .filter(file -> file.toString().endsWith(".md"))
+                .toList();
+        assertThat(pages).contains(installed.resolve("README.md"));
+        for (Path page : pages) {
+            for (Matcher link = LINK.matcher(Files.readString(page)); link.find(); ) {
+                assertThat(page.resolveSibling(link.group(1)))
+                        .as("link in %s", page)
+                        .exists();
+            }
+        }
+    }
+
+    @Test
+    void checksTheUncommittedChangeAndIgnoresItsOwnOutput() {
+        sh(0, "git -C linux worktree add -q ../edited base; git -C edited apply ../wrong.patch");
+        String first = sh(ExitCode.FAIL, "cd edited/mm; pagetwin check --linux .." + OPTIONS);
+        assertThat(first).contains("uncommitted changes", "WARNING in new_bug", "1 of 1 changed line ran");
+        assertThat(root.resolve("edited/mm")).isDirectoryContaining("glob:**new_bug-*.c");
+        String kernels = sh(0, "ls cache/builds/kernels");
+
+        assertThat(sh(ExitCode.FAIL, "cd edited; pagetwin check --linux ." + OPTIONS))
+                .isEqualTo(first);
+        assertThat(sh(0, "ls cache/builds/kernels")).isEqualTo(kernels);
+    }
+
+    @Test
+    void aGitRangeGivesCiReports() {
+        assertReports("base..series", "range");
+    }
+
+    @Test
+    void aMailThreadGivesCiReports() {
+        assumeInstalled("b4");
+        sh(0, "git -C linux format-patch --stdout --thread --cover-letter base..series >thread.mbox");
+        assertReports("../thread.mbox", "mail");
+    }
+
+    private static void assertReports(String series, String out) {
+        sh(ExitCode.FAIL, "cd linux; \"$INSTALLED/checker/docs/check-series\" " + series + " " + out + OPTIONS);
+        Path reports = root.resolve("linux").resolve(out);
+        assertThat(reports.resolve("junit.xml")).content().contains("<failure", "new_bug", "mm: warn");
+        assertThat(reports.resolve("pagetwin.sarif")).content().contains("new_bug", "\"mm/mmap.c\"");
+        assertThat(reports.resolve("html/index.html")).content().contains("new_bug");
+    }
+}
