@@ -4,7 +4,6 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.kernel.fetch.KernelConfig;
 import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.fetch.SourceTrees;
 import dev.pagetwin.checker.linux.build.BuildCache;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
 import dev.pagetwin.checker.linux.options.MirrorOptions;
@@ -117,8 +116,7 @@ final class SetupCommand extends Command {
             Setup setup = sandbox.apply(new Setup(choice.cache(), mirror.mirror(), this::say, doing, stop()));
             (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
             if (sources != null) {
-                String version = new SourceTrees(choice.cache(), mirror.mirror(), doing)
-                        .unpack(kernels.isEmpty() ? "6.12" : kernels.get(0), sources);
+                String version = setup.sources(kernels.isEmpty() ? "6.12" : kernels.get(0), sources, List.of());
                 say("tree: Debian's Linux " + version + " is in " + sources);
             }
         } catch (SetupException e) {

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.host;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -66,6 +67,20 @@ public final class Directories {
     public static SetupException failed(Path path, IOException e) {
         String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
         return new SetupException(path + ": cannot be written, " + reason, e);
+    }
+
+    /** Reads a file, or throws {@link SetupException}. */
+    public static byte[] bytes(Path file) {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new SetupException(file + ": cannot be read, " + e.getMessage(), e);
+        }
+    }
+
+    /** The same with one character for each byte. */
+    public static String text(Path file) {
+        return new String(bytes(file), StandardCharsets.ISO_8859_1);
     }
 
     public static Path parent(Path path) {

@@ -47,6 +47,14 @@ public final class Subprocess {
             return code == 0;
         }
 
+        /** Stdout. After a failure it throws a {@link SetupException} of this prefix and the {@link #errorLine}. */
+        public String orThrow(String prefix) {
+            if (!succeeded()) {
+                throw new SetupException(prefix + errorLine());
+            }
+            return out;
+        }
+
         /** The first error line of the output, else its last line, else the exit code. */
         public String errorLine() {
             List<String> lines = (out + "\n" + err)

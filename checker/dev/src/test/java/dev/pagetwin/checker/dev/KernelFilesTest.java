@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
-import dev.pagetwin.checker.kernel.fetch.SourceTrees;
+import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
 import dev.pagetwin.checker.search.Progress;
@@ -18,6 +18,7 @@ import dev.pagetwin.checker.wasm.NeedsClang;
 import dev.pagetwin.checker.wasm.SourceException;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
@@ -29,15 +30,26 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @NeedsClang
 @EnabledIfSystemProperty(named = "pagetwin.kernel", matches = "true")
 class KernelFilesTest {
+    /** The tag and page table sources. */
+    private static final List<String> KEPT = List.of(
+            "arch/arm64/mm",
+            "arch/arm64/kernel",
+            "arch/arm64/include",
+            "arch/sparc/kernel",
+            "arch/sparc/include",
+            "include/asm-generic",
+            "include/linux");
+
     private Path tree;
 
     private void fetch(String version) {
-        String cache = System.getProperty("pagetwin.kernel.cache", "");
-        tree = new SourceTrees(
-                        cache.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(cache)),
-                        new Mirror(null, Mirror.KEYRING, true),
-                        line -> {})
-                .tree(version);
+        String given = System.getProperty("pagetwin.kernel.cache", "");
+        KernelCache cache = given.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(given));
+        tree = cache.root().resolve("sources").resolve(version);
+        if (!Files.isDirectory(tree)) {
+            new Setup(cache, new Mirror(null, Mirror.KEYRING, true), line -> {}, doing -> {}, Stop.NEVER)
+                    .sources(version, tree, KEPT);
+        }
     }
 
     /** The summary of the first failure after shrinking, or PASS. */

@@ -8,17 +8,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,8 +21,9 @@ import java.util.stream.Stream;
  */
 final class Apt {
     private static final Duration LIMIT = Duration.ofMinutes(15);
-    private static final Pattern PLANNED = Pattern.compile("^Inst (\\S+) .*?\\((\\S+) .*$");
-    private static final Pattern DEPENDENCY = Pattern.compile("(\\S+)(?: \\(= ([^)]+)\\))?.*");
+
+    /** A package in the output of {@code apt-cache show}. */
+    private static final String SHOWN = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
 
     private final Path directory;
     private final Suite suite;
@@ -47,16 +41,11 @@ final class Apt {
         this.doing = doing;
     }
 
-    Suite suite() {
-        return suite;
-    }
-
     /** A package version available from apt. */
-    record Wanted(String name, String version) {
-        String exact() {
-            return name + "=" + version;
-        }
-    }
+    record Wanted(String name, String version) {}
+
+    /** One download: a line about it, and the count and total size of its packages. */
+    record Fetched(String line, int packages, long bytes) {}
 
     static boolean available() {
         return HostPackages.missing(List.of("apt-get", "apt-cache", "apt-config", "dpkg", "dpkg-deb"))
@@ -73,27 +62,30 @@ final class Apt {
 
     /** The host's dpkg architecture name. */
     static String host(Path scratch) {
-        Subprocess.Result result = new Subprocess("dpkg", "--print-architecture").run(scratch, Duration.ofMinutes(1));
-        if (!result.succeeded()) {
-            throw new SetupException("dpkg --print-architecture: " + result.errorLine());
-        }
-        return result.out().strip();
+        return new Subprocess("dpkg", "--print-architecture")
+                .run(scratch, Duration.ofMinutes(1))
+                .orThrow("dpkg --print-architecture: ")
+                .strip();
     }
 
     /** Fetches the package lists once. apt verifies their signatures. */
-    void update() {
+    private void update() {
         if (updated) {
             return;
         }
         doing.accept("fetching what " + suite.word() + " has");
         configure();
-        Subprocess.Result result = apt("apt-get", "-q", "update", "--error-on=any");
+        Subprocess.Result result = apt("apt-get -q update --error-on=any", List.of(), directory);
         if (!result.succeeded()) {
             String hint = result.errorLine().contains("is expired") ? "; use --allow-expired to accept it" : "";
-            throw new SetupException(suite.word() + " at "
-                    + mirror.sites(shared()).main() + ": cannot be fetched, " + result.errorLine() + hint);
+            throw notFetched(result.errorLine() + hint);
         }
         updated = true;
+    }
+
+    private SetupException notFetched(String reason) {
+        return new SetupException(
+                suite.word() + " at " + mirror.sites(shared()).main() + ": cannot be fetched, " + reason);
     }
 
     private void configure() {
@@ -136,7 +128,6 @@ final class Apt {
                     .install(
                             List.of(Mirror.KEYRING_PACKAGE),
                             newer,
-                            shared(),
                             (root, to) -> Files.copy(Path.of(root + "/" + Mirror.KEYRING), to.resolve("keys.gpg")));
         }
         return newer.resolve("keys.gpg");
@@ -161,113 +152,72 @@ final class Apt {
         if (mirror.expired()) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        lines.addAll(proxies());
+        String host = new Subprocess("apt-config", "dump").run(directory, LIMIT).out();
+        host.lines()
+                .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
+                .forEach(lines::add);
         return lines;
     }
 
-    private List<String> proxies() {
-        Subprocess.Result result =
-                new Subprocess("apt-config", "dump").run(directory.resolve("log"), Duration.ofMinutes(1));
-        return result.out()
-                .lines()
-                .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
-                .toList();
+    private Subprocess.Result apt(String command, List<String> packages, Path in) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ")));
+        words.addAll(packages);
+        return new Subprocess(words)
+                .with("APT_CONFIG", directory.resolve("apt.conf").toString())
+                .in(in)
+                .run(directory.resolve("log"), LIMIT);
     }
 
-    private Subprocess.Result apt(String... command) {
-        return new Subprocess(command)
-                .with("APT_CONFIG", directory.resolve("apt.conf").toString())
-                .run(directory.resolve("log"), LIMIT);
+    /** Asks apt about packages. The answer for an unknown one is empty. */
+    private String query(String command, List<String> packages) {
+        update();
+        return apt(command, packages, directory).out();
+    }
+
+    /** The matches of a pattern whose groups are a name and a version. */
+    private static List<Wanted> packagesIn(String output, String pattern) {
+        return Pattern.compile(pattern, Pattern.MULTILINE)
+                .matcher(output)
+                .results()
+                .map(match -> new Wanted(String.valueOf(match.group(1)), String.valueOf(match.group(2))))
+                .toList();
     }
 
     /** These packages and their transitive dependencies. */
     List<Wanted> closure(List<String> names) {
         update();
-        List<String> command = new ArrayList<>(List.of("apt-get", "-q", "-s", "--no-install-recommends", "install"));
-        command.addAll(names);
-        Subprocess.Result result = apt(command.toArray(String[]::new));
-        if (!result.succeeded()) {
-            throw new SetupException(suite.word() + ": " + result.errorLine());
-        }
-        List<Wanted> wanted = new ArrayList<>();
-        for (String line : result.out().lines().toList()) {
-            Matcher matcher = PLANNED.matcher(line);
-            if (matcher.matches()) {
-                wanted.add(new Wanted(group(matcher, 1), group(matcher, 2)));
-            }
-        }
-        return wanted;
+        Subprocess.Result plan = apt("apt-get -q -s --no-install-recommends install", names, directory);
+        return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
     }
 
     /** Every version of the packages whose names match. A suite may keep several of a source tree. */
     List<Wanted> named(Pattern names) {
-        update();
-        List<String> command = new ArrayList<>(List.of("apt-cache", "show"));
-        int withoutNames = command.size();
-        apt("apt-cache", "pkgnames", "linux-")
-                .out()
-                .lines()
-                .filter(name -> names.matcher(name).matches())
-                .forEach(command::add);
-        List<Wanted> found = new ArrayList<>();
-        if (command.size() > withoutNames) {
-            String name = "";
-            for (String line : apt(command.toArray(String[]::new)).out().lines().toList()) {
-                if (line.startsWith("Package: ")) {
-                    name = line.substring("Package: ".length());
-                } else if (line.startsWith("Version: ")) {
-                    found.add(new Wanted(name, line.substring("Version: ".length())));
-                }
-            }
-        }
-        return found;
+        Stream<String> all = query("apt-cache pkgnames linux-", List.of()).lines();
+        return packagesIn(
+                query("apt-cache show", all.filter(names.asMatchPredicate()).toList()), SHOWN);
     }
 
     /** A package and its dependencies, filtered by name; empty if the package is unknown. */
     List<Wanted> following(String name, Pattern names) {
-        update();
         List<Wanted> found = new ArrayList<>();
-        Set<String> seen = new LinkedHashSet<>(Set.of(name));
-        Deque<String> open = new ArrayDeque<>(seen);
-        while (!open.isEmpty()) {
-            String next = open.removeFirst();
-            Map<String, String> fields = fields(next);
-            String version = fields.get("Version");
-            if (version == null) {
-                continue;
-            }
-            if (names.matcher(next).matches()) {
-                found.add(new Wanted(next, version));
-            }
-            Stream.of(fields.getOrDefault("Depends", "").split(",\\s*"))
-                    .map(DEPENDENCY::matcher)
-                    .filter(Matcher::matches)
-                    .map(matcher -> group(matcher, 1))
-                    .filter(one -> one.startsWith("linux-") && seen.add(one))
-                    .forEach(open::addLast);
+        List<String> seen = new ArrayList<>(List.of(name));
+        for (int i = 0; i < seen.size(); i++) {
+            String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
+            packagesIn(newest, SHOWN).stream().limit(1).forEach(found::add);
+            newest.lines()
+                    .filter(line -> line.startsWith("Depends: "))
+                    .flatMap(line -> Stream.of(line.split("[:,] ")))
+                    .map(dependency -> dependency.split(" ")[0])
+                    .filter(one -> one.startsWith("linux-") && !seen.contains(one))
+                    .forEach(seen::add);
         }
+        found.removeIf(one -> !names.matcher(one.name()).matches());
         return found;
     }
 
-    /** The control fields of a package's newest version; empty if the package is unknown. */
-    private Map<String, String> fields(String name) {
-        Map<String, String> fields = new LinkedHashMap<>();
-        for (String line : apt("apt-cache", "show", "--no-all-versions", name)
-                .out()
-                .lines()
-                .toList()) {
-            int colon = line.indexOf(": ");
-            if (colon > 0 && !line.startsWith(" ")) {
-                fields.putIfAbsent(line.substring(0, colon), line.substring(colon + 2));
-            }
-        }
-        return fields;
-    }
-
     /** The archive that has this exact version, such as {@code trixie-security}. */
-    String archive(Wanted wanted) {
-        for (String line :
-                apt("apt-cache", "madison", wanted.name()).out().lines().toList()) {
+    private String archive(Wanted wanted) {
+        for (String line : query("apt-cache madison", List.of(wanted.name())).split("\n")) {
             String[] columns = line.split("\\|");
             if (columns.length == 3 && columns[1].strip().equals(wanted.version())) {
                 String[] words = columns[2].strip().split(" ");
@@ -278,20 +228,11 @@ final class Apt {
     }
 
     /** Fetches packages to a directory; apt compares each with the signed lists. */
-    List<Path> download(List<Wanted> wanted, Path to) {
-        List<String> command = new ArrayList<>(List.of("apt-get", "-q", "download"));
-        wanted.forEach(one -> command.add(one.exact()));
-        doing.accept("fetching " + wanted.get(0).name() + ", " + Directories.megabytes(size(command)));
-        Subprocess.Result result = new Subprocess(command)
-                .with("APT_CONFIG", directory.resolve("apt.conf").toString())
-                .in(to)
-                .run(directory.resolve("log"), LIMIT);
-        List<Path> packages = Directories.files(to).stream()
-                .filter(file -> Directories.name(file).endsWith(".deb"))
-                .toList();
-        if (!result.succeeded() || packages.size() < wanted.size()) {
-            throw new SetupException(suite.word() + " at "
-                    + mirror.sites(shared()).main() + ": cannot be fetched, " + result.errorLine());
+    private List<Path> download(List<String> versions, Path to) {
+        Subprocess.Result result = apt("apt-get -q download", versions, to);
+        List<Path> packages = Directories.files(to);
+        if (!result.succeeded() || packages.size() < versions.size()) {
+            throw notFetched(result.errorLine());
         }
         return packages;
     }
@@ -303,29 +244,31 @@ final class Apt {
     }
 
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
-    FetchedPackages install(List<String> names, Path target, Path scratch, Installer installer) {
-        List<Wanted> wanted = closure(names);
-        // Progress names the first package.
+    Fetched install(List<String> names, Path target, Installer installer) {
+        List<Wanted> wanted = new ArrayList<>(closure(names));
         wanted.sort(Comparator.comparing(one -> !one.name().equals(names.get(0))));
-        FetchedPackages[] fetched = new FetchedPackages[1];
-        Directories.beside(scratch, work -> {
-            List<Path> files = download(wanted, work);
-            fetched[0] = FetchedPackages.of(names.get(0), wanted, files, suite.word());
-            unpack(files, work.resolve("root"), scratch);
-            Directories.whole(target, to -> {
-                installer.install(work.resolve("root"), to);
-                note(wanted, suite.word(), to.resolve("packages"));
-            });
+        return installExactly(wanted, target, installer);
+    }
+
+    /** The same for these versions alone. Messages name the first. */
+    Fetched installExactly(List<Wanted> wanted, Path target, Installer installer) {
+        Wanted main = wanted.get(0);
+        List<String> versions =
+                wanted.stream().map(one -> one.name() + "=" + one.version()).toList();
+        long bytes = size(versions);
+        doing.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
+        Directories.beside(directory, work -> {
+            unpack(download(versions, work), work.resolve("root"), directory);
+            Directories.whole(target, to -> installer.install(work.resolve("root"), to));
         });
-        return fetched[0];
+        String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
+        String line = main.name() + " " + main.version() + more + " from " + archive(main);
+        return new Fetched(line + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
     }
 
     /** The download size in bytes. apt prints one line per file: URL, name, size and hash. */
-    private long size(List<String> command) {
-        List<String> asked = new ArrayList<>(command);
-        asked.add("--print-uris");
-        return apt(asked.toArray(String[]::new))
-                .out()
+    private long size(List<String> versions) {
+        return query("apt-get -q download --print-uris", versions)
                 .lines()
                 .map(line -> line.split(" "))
                 .filter(words -> words.length > 2 && words[2].matches("\\d{1,18}"))
@@ -336,24 +279,9 @@ final class Apt {
     /** Unpacks packages into one directory without installing them. */
     static void unpack(List<Path> packages, Path to, Path scratch) {
         for (Path one : packages) {
-            Subprocess.Result result =
-                    new Subprocess("dpkg-deb", "-x", one.toString(), to.toString()).run(scratch, Duration.ofMinutes(5));
-            if (!result.succeeded()) {
-                throw new SetupException(Directories.name(one) + ": cannot be unpacked, " + result.errorLine());
-            }
+            new Subprocess("dpkg-deb", "-x", one.toString(), to.toString())
+                    .run(scratch, Duration.ofMinutes(5))
+                    .orThrow(Directories.name(one) + ": cannot be unpacked, ");
         }
-    }
-
-    /** Writes a manifest, one line per package. */
-    static void note(List<Wanted> packages, String archive, Path file) throws IOException {
-        List<String> lines = packages.stream()
-                .map(one -> one.name() + " " + one.version() + " " + archive)
-                .toList();
-        Files.write(file, lines, StandardCharsets.UTF_8);
-    }
-
-    private static String group(Matcher matcher, int index) {
-        String text = matcher.group(index);
-        return text == null ? "" : text;
     }
 }

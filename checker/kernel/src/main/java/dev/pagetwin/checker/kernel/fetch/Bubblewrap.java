@@ -43,13 +43,10 @@ final class Bubblewrap {
             Path own = Files.createDirectory(directory.resolve("own"));
             Path input = Files.createDirectory(directory.resolve("input"));
             String script = "echo >../input/marker; echo >../marker; echo >marker";
-            Subprocess.Result result = new Subprocess(
-                            sandbox.reading(input).writing(own).wrap(List.of("sh", "-c", script)))
+            new Subprocess(sandbox.reading(input).writing(own).wrap(List.of("sh", "-c", script)))
                     .in(own)
-                    .run(scratch, Duration.ofMinutes(1));
-            if (!result.succeeded()) {
-                throw new SetupException(program + ": " + result.errorLine());
-            }
+                    .run(scratch, Duration.ofMinutes(1))
+                    .orThrow(program + ": ");
             if (!Directories.files(directory).equals(List.of(own.resolve("marker")))) {
                 throw new SetupException(program + ": does not confine writes");
             }
@@ -66,9 +63,9 @@ final class Bubblewrap {
         }
     }
 
-    static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {
-        return apt.install(List.of("bubblewrap"), directory, scratch, (root, to) -> {
-            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM), to, scratch);
+    static Apt.Fetched fetch(Apt apt, Path directory) {
+        return apt.install(List.of("bubblewrap"), directory, (root, to) -> {
+            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM), to);
             BundledPrograms.launcher(to, PROGRAM, "");
         });
     }

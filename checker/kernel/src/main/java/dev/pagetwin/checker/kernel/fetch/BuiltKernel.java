@@ -18,7 +18,7 @@ import java.util.zip.GZIPInputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Locates and validates a user's kernel before boot: a build tree, an {@code Image} or Debian packages. */
-public final class BuiltKernel {
+public record BuiltKernel(KernelCache cache) {
     /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
     private static final int MAGIC = 0x644d5241;
 
@@ -28,21 +28,6 @@ public final class BuiltKernel {
     private static final int PE_AT = 60;
     private static final Pattern BANNER = Pattern.compile("Linux version (\\S+) \\(");
     private static final String BUILT = "arch/arm64/boot/Image";
-
-    private final KernelCache cache;
-
-    /** Unpacks kernels into this cache. */
-    public BuiltKernel(KernelCache cache) {
-        this.cache = cache;
-    }
-
-    /**
-     * A validated kernel.
-     *
-     * @param image the image to boot
-     * @param lacks missing config options and their effects; empty if the config is unknown
-     */
-    public record Found(KernelImage image, List<String> lacks) {}
 
     /** Whether the arguments of {@code --kernel} are paths rather than one kernel version. */
     public static boolean names(List<String> arguments) {
@@ -56,7 +41,7 @@ public final class BuiltKernel {
      * @param paths a build tree, an image (optionally gzipped) or the Debian packages of one kernel
      * @param modules a separate directory or package of modules, or null
      */
-    public Found at(List<Path> paths, @Nullable Path modules) {
+    public KernelImage at(List<Path> paths, @Nullable Path modules) {
         if (paths.size() > 1 && !paths.stream().allMatch(KernelPackages::isPackage)) {
             throw new SetupException(
                     "--kernel: found " + paths.size() + " kernels, expected one, or the .deb files of one");
@@ -78,7 +63,7 @@ public final class BuiltKernel {
         return at(paths.get(0), modules != null && packed ? KernelPackages.unpack(cache, modules) : modules);
     }
 
-    private Found at(Path path, @Nullable Path modules) {
+    private KernelImage at(Path path, @Nullable Path modules) {
         if (!Files.isDirectory(path)) {
             return image(path, modules, null);
         }
@@ -91,7 +76,7 @@ public final class BuiltKernel {
         return image(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
-    private Found image(Path file, @Nullable Path modules, @Nullable Path config) {
+    private KernelImage image(Path file, @Nullable Path modules, @Nullable Path config) {
         byte[] bytes = read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!banner.find()) {
@@ -104,19 +89,14 @@ public final class BuiltKernel {
                 new Modules(modules, release, cache.xz(), cache.scratch()).take(to);
             }
         });
-        List<String> lacks = config != null && Files.isRegularFile(config) ? lacks(config) : List.of();
-        lacks.stream().filter(KernelConfig::prevents).findFirst().ifPresent(line -> {
-            throw new SetupException(file + ": " + line);
-        });
-        return new Found(new KernelImage(release, release, file, taken), lacks);
-    }
-
-    private static List<String> lacks(Path config) {
-        try {
-            return KernelConfig.missing(Files.readString(config));
-        } catch (IOException e) {
-            throw new SetupException(config + ": cannot be read, " + e.getMessage(), e);
+        if (config != null && Files.isRegularFile(config)) {
+            for (String line : KernelConfig.missing(Directories.text(config))) {
+                if (KernelConfig.prevents(line)) {
+                    throw new SetupException(file + ": " + line);
+                }
+            }
         }
+        return new KernelImage(release, release, file, taken);
     }
 
     /** Reads and decompresses an image, and checks that it is complete and for arm64. */

@@ -4,30 +4,20 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Bundles executables with their dynamic loader and libraries, so that they run on any host distribution. */
-final class BundledPrograms {
+/** Bundles executables of the packages unpacked in {@code root} with their loader and libraries, so that they run on any distribution. */
+record BundledPrograms(Path root) {
     /** A resolved library in the dynamic loader's listing. */
     private static final Pattern FOUND = Pattern.compile("\\S+ => (.+) \\(0x[0-9a-f]+\\)");
-
-    private final Path root;
-
-    /** The directory that packages were unpacked to. */
-    BundledPrograms(Path root) {
-        this.root = root;
-    }
 
     /** The bundled dynamic loader. */
     Path loader() {
@@ -44,45 +34,27 @@ final class BundledPrograms {
         }
     }
 
-    Path libraries() {
-        return Directories.parent(loader());
-    }
-
-    /** The command line that runs a program below {@code root} in place. */
-    List<String> command(String program) {
-        return List.of(
-                loader().toString(),
-                "--library-path",
-                libraries().toString(),
-                root.resolve(program).toString());
-    }
-
     /** A program's shared libraries. Fails if one is missing. */
-    List<Path> needed(String program, Path scratch) {
-        List<String> command = new ArrayList<>(command(program));
-        command.add(1, "--list");
-        Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
-        if (!result.succeeded()) {
-            throw new SetupException(program + ": does not load, " + result.errorLine());
-        }
-        List<Path> files = new ArrayList<>();
-        for (String line : result.out().lines().map(String::strip).toList()) {
-            Matcher matcher = FOUND.matcher(line);
-            if (matcher.matches()) {
-                files.add(Path.of(String.valueOf(matcher.group(1))));
-            }
-        }
-        return files;
+    private List<Path> needed(String program) {
+        String libraries = Directories.parent(loader()).toString();
+        String listing = new Subprocess(
+                        loader().toString(), "--list", "--library-path", libraries, root + "/" + program)
+                .run(root, Duration.ofMinutes(1))
+                .orThrow(program + ": does not load, ");
+        return FOUND.matcher(listing)
+                .results()
+                .map(match -> Path.of(String.valueOf(match.group(1))))
+                .toList();
     }
 
     /** Copies programs to {@code bin} and their libraries to {@code lib}. */
-    void take(List<String> programs, Path to, Path scratch) throws IOException {
+    void take(List<String> programs, Path to) throws IOException {
         Files.createDirectories(to.resolve("bin"));
         Files.createDirectories(to.resolve("lib"));
         copy(loader(), to.resolve("lib/ld.so"));
         for (String program : programs) {
             String name = Directories.name(Path.of(program));
-            for (Path library : needed(program, scratch)) {
+            for (Path library : needed(program)) {
                 copy(library, to.resolve("lib").resolve(Directories.name(library)));
             }
             copy(root.resolve(program), to.resolve("bin").resolve(name));
@@ -104,14 +76,8 @@ final class BundledPrograms {
 
     /** Writes a wrapper script. It should use {@code exec}, so that the program keeps the script's PID. */
     static void script(Path file, String... lines) throws IOException {
-        String text = "#!/bin/sh\n" + String.join("\n", lines) + "\n";
-        Files.write(file, text.getBytes(StandardCharsets.UTF_8));
+        Files.writeString(file, "#!/bin/sh\n" + String.join("\n", lines) + "\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
-    }
-
-    /** Quotes a word for the shell. */
-    static String quoted(String word) {
-        return "'" + word.replace("'", "'\\''") + "'";
     }
 
     /** Copies a directory recursively, following symlinks and skipping dangling ones. */

@@ -63,12 +63,10 @@ final class Compiler {
         String prefix = gcc.toString().replaceFirst("gcc$", "");
         Directories.beside(scratch, directory -> {
             List<String> command = List.of("sh", "-ec", TRIAL, prefix, Toolchain.FLAGS, String.join(" ", OPTIONS));
-            Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(command))
+            new Subprocess(sandbox.writing(directory).wrap(command))
                     .in(directory)
-                    .run(scratch, LIMIT);
-            if (!result.succeeded()) {
-                throw new SetupException(gcc + ": cannot build a kernel, " + result.errorLine());
-            }
+                    .run(scratch, LIMIT)
+                    .orThrow(gcc + ": cannot build a kernel, ");
         });
         return new Toolchain(prefix, sandbox);
     }
@@ -88,13 +86,11 @@ final class Compiler {
                     command.add(source.getKey());
                 }
             }
-            Subprocess.Result result = new Subprocess(command)
+            new Subprocess(command)
                     .with("TMPDIR", directory.toString())
                     .in(directory)
-                    .run(scratch, LIMIT);
-            if (!result.succeeded()) {
-                throw new SetupException(output + ": cannot be compiled by " + compiler + ", " + result.errorLine());
-            }
+                    .run(scratch, LIMIT)
+                    .orThrow(output + ": cannot be compiled by " + compiler + ", ");
             Files.createDirectories(Directories.parent(output));
             Files.move(directory.resolve("output"), output, StandardCopyOption.ATOMIC_MOVE);
             Checksums.record(output);
@@ -102,8 +98,8 @@ final class Compiler {
     }
 
     /** Downloads and unpacks Debian's cross compiler and its dependencies. */
-    static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {
-        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, scratch, (root, to) -> {
+    static Apt.Fetched fetch(Apt apt, Path directory) {
+        return apt.install(List.of("gcc-aarch64-linux-gnu"), directory, (root, to) -> {
             Files.move(root.resolve("usr"), to.resolve("usr"));
             keep(to);
         });

@@ -1,7 +1,9 @@
 package dev.pagetwin.checker.kernel.fetch;
 
 import dev.pagetwin.checker.cex.AtomicFile;
+import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.host.Checksums;
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
@@ -18,7 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -26,6 +30,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * damaged.
  */
 record GuestFiles(KernelCache cache) {
+    private static final Pattern INCLUDED = Pattern.compile("(?<=#include \")[^\"]+");
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
     private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
@@ -50,32 +55,39 @@ record GuestFiles(KernelCache cache) {
 
     /** Where a compiled program is cached. */
     Path path(String program) {
-        return file(program + "-" + Sources.hash(sources(program)) + (program.equals("plugin") ? ".so" : ""));
+        return file(program + "-" + Digest.of(sources(program).toString()) + (program.equals("plugin") ? ".so" : ""));
     }
 
+    /** By name: a program's C file, all that it includes, and the C file beside each such header. */
     private static SortedMap<String, String> sources(String program) {
-        SortedMap<String, String> sources = Sources.of(program);
-        sources.keySet().removeIf(name -> name.startsWith("reproducer."));
-        sources.put("protocol.h", Protocol.header());
+        SortedMap<String, String> sources = new TreeMap<>(Map.of("protocol.h", Protocol.header()));
+        addSource("/" + program + "/", program + ".c", sources);
         return sources;
+    }
+
+    private static void addSource(String directory, String name, Map<String, String> sources) {
+        if (!sources.containsKey(name) && GuestFiles.class.getResource(directory + name) != null) {
+            String text = Resource.text(GuestFiles.class, directory + name);
+            sources.put(name, text);
+            INCLUDED.matcher(text).results().forEach(header -> addSource(directory, header.group(), sources));
+            addSource(directory, name.replace(".h", ".c"), sources);
+        }
     }
 
     /** Without mke2fs it has no disk image, and the guest then reports files on disk as a missing feature. */
     Path initramfs(Path executor, Path modules) {
         try {
-            Map<String, Path> members = new LinkedHashMap<>();
-            Modules.loadOrder(modules).forEach(module -> members.put(members.size() + ".ko", module));
-            members.put("init", executor);
+            Map<String, byte[]> members = new LinkedHashMap<>();
+            Modules.loadOrder(modules)
+                    .forEach(module -> members.put(members.size() + ".ko", Directories.bytes(module)));
+            members.put("init", Directories.bytes(executor));
             Path mke2fs = mke2fs();
-            Path initramfs = file("initramfs-" + Sources.hash(List.copyOf(members.values()))
-                    + (mke2fs == null
-                            ? ""
-                            : "-" + Integer.toHexString(Disk.description().hashCode())));
+            List<String> digests = members.values().stream().map(Digest::of).toList();
+            Path initramfs =
+                    file("initramfs-" + Digest.of(digests.toString(), mke2fs == null ? "" : Disk.description()));
             if (!Checksums.intact(initramfs)) {
                 Cpio archive = new Cpio();
-                for (Map.Entry<String, Path> member : members.entrySet()) {
-                    archive.file(member.getKey(), Files.readAllBytes(member.getValue()));
-                }
+                members.forEach(archive::file);
                 if (mke2fs != null) {
                     for (Disk disk : Disk.values()) {
                         Directories.beside(
@@ -118,13 +130,11 @@ record GuestFiles(KernelCache cache) {
     private static Path make(String image, String arguments, Path mke2fs, Path work) {
         List<String> command = new ArrayList<>(List.of(mke2fs.toString()));
         command.addAll(List.of((IDENTITY + " " + arguments).split(" ")));
-        Subprocess.Result result = new Subprocess(command)
+        new Subprocess(command)
                 .with("E2FSPROGS_FAKE_TIME", "1700000000")
                 .in(work)
-                .run(work, Duration.ofMinutes(5));
-        if (!result.succeeded()) {
-            throw new SetupException(mke2fs + ": " + result.errorLine());
-        }
+                .run(work, Duration.ofMinutes(5))
+                .orThrow(mke2fs + ": ");
         return work.resolve(image);
     }
 

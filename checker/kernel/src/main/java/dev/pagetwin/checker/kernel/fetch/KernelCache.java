@@ -4,7 +4,6 @@ import dev.pagetwin.checker.host.CacheRoot;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -14,18 +13,10 @@ import java.util.List;
  * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin setup} can recreate it.
  * Nothing outside it is written.
  */
-public final class KernelCache {
-    private static final String SETUP = "; pagetwin setup gets it";
-
-    private final Path root;
-
-    private KernelCache(Path root) {
-        this.root = root.toAbsolutePath().normalize();
-    }
-
+public record KernelCache(Path root) {
     /** The cache in a directory, which need not exist yet. */
     public static KernelCache at(Path root) {
-        return new KernelCache(root);
+        return new KernelCache(root.toAbsolutePath().normalize());
     }
 
     /** The cache at its default location. */
@@ -33,16 +24,11 @@ public final class KernelCache {
         return at(CacheRoot.standard());
     }
 
-    /** The directory itself. */
-    public Path root() {
-        return root;
-    }
-
     /** The stock kernels that are set up, the oldest first. */
     public List<KernelImage> kernels() {
         return Directories.directories(root.resolve("kernels")).stream()
                 .filter(directory -> Files.isRegularFile(directory.resolve("release")))
-                .map(this::read)
+                .map(directory -> kernel(Directories.name(directory)))
                 .sorted(Comparator.comparing(KernelImage::name, KernelCache::byVersion))
                 .toList();
     }
@@ -52,20 +38,11 @@ public final class KernelCache {
         return Directories.megabytes(Directories.size(directoryOf(stock.name())));
     }
 
-    /** Looks up a stock kernel by name. {@code newest} is the newest stock kernel. */
+    /** A stock kernel that is set up. */
     public KernelImage kernel(String name) {
-        List<KernelImage> stock = kernels();
-        if (name.equals("newest") && !stock.isEmpty()) {
-            return stock.get(stock.size() - 1);
-        }
-        for (KernelImage one : stock) {
-            if (one.name().equals(name)) {
-                return one;
-            }
-        }
-        List<String> known = stock.stream().map(KernelImage::name).toList();
-        throw new SetupException("kernel " + name + ": not in " + root
-                + (known.isEmpty() ? ", which has none" : ", which has " + String.join(", ", known)) + SETUP);
+        Path directory = directoryOf(name);
+        String release = Directories.text(directory.resolve("release")).strip();
+        return new KernelImage(name, release, directory.resolve("Image"), directory.resolve("lib/modules/" + release));
     }
 
     /** The xz executable for decompressing modules: the one fetched with QEMU, else the host's. */
@@ -86,9 +63,9 @@ public final class KernelCache {
         return root.resolve("private");
     }
 
-    /** Only for the holder of the lock, who deletes it afterwards. */
+    /** Only for the holder of the lock, who deletes it afterwards. It may not exist yet. */
     Path scratch() {
-        return made(root.resolve("setup"));
+        return root.resolve("setup");
     }
 
     Path compilerDirectory() {
@@ -105,27 +82,6 @@ public final class KernelCache {
 
     Path directoryOf(String kernel) {
         return root.resolve("kernels").resolve(kernel);
-    }
-
-    private KernelImage read(Path directory) {
-        try {
-            String release = Files.readString(directory.resolve("release")).strip();
-            return new KernelImage(
-                    Directories.name(directory),
-                    release,
-                    directory.resolve("Image"),
-                    directory.resolve("lib/modules/" + release));
-        } catch (IOException e) {
-            throw new SetupException(directory + ": cannot be read, " + e.getMessage(), e);
-        }
-    }
-
-    private static Path made(Path directory) {
-        try {
-            return Files.createDirectories(directory);
-        } catch (IOException e) {
-            throw Directories.failed(directory, e);
-        }
     }
 
     /** 6.1 before 6.12 before 6.12-16k before 7.2. */

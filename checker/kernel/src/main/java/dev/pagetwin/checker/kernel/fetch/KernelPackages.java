@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.kernel.fetch;
 
 import dev.pagetwin.checker.host.Checksums;
+import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -41,7 +43,7 @@ final class KernelPackages {
 
     /** Cached by content, since another run may be booting from the directory. */
     static Path unpack(KernelCache cache, Path archive) {
-        Path root = cache.root().resolve("own").resolve(Sources.hash(List.of(archive)));
+        Path root = cache.root().resolve("own").resolve(Digest.of(Directories.bytes(archive)));
         if (!Checksums.intact(root)) {
             Directories.whole(root, to -> {
                 Apt.unpack(List.of(archive), to, cache.scratch());
@@ -49,6 +51,25 @@ final class KernelPackages {
             });
         }
         return root;
+    }
+
+    /** Keeps the image, the config and the needed modules of a stock kernel, whose packages are all unpacked in one directory. */
+    static void keep(KernelCache cache, Path root, String release, Path to) throws IOException {
+        Path image = files(root, IMAGE)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(release + ": found no image in its packages, expected one"));
+        Files.write(to.resolve("Image"), BuiltKernel.read(image));
+        Path modules = Stream.of("usr/lib/modules/", "lib/modules/")
+                .map(place -> root.resolve(place + release))
+                .filter(Files::isDirectory)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(release + ": found no modules in its packages, expected some"));
+        new Modules(modules, release, cache.xz(), cache.scratch())
+                .take(Files.createDirectories(to.resolve("lib/modules/" + release)));
+        for (Path config : files(root, CONFIG).limit(1).toList()) {
+            Files.copy(config, to.resolve("config"));
+        }
+        Files.writeString(to.resolve("release"), release + "\n");
     }
 
     Path image() {

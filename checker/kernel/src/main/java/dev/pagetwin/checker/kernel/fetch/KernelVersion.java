@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.stream.Collectors;
 
 /**
  * A requested kernel: {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}.
@@ -16,8 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record KernelVersion(String version, String pages) {
     static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
-    private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k)?");
-    private static final Pattern MAJOR_AND_MINOR = Pattern.compile("(\\d+\\.\\d+).*");
+    private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
     private static final Comparator<Apt.Wanted> BY_VERSION =
             (a, b) -> KernelCache.byVersion(numbers(a.version()), numbers(b.version()));
@@ -27,9 +26,7 @@ record KernelVersion(String version, String pages) {
         if (!matcher.matches()) {
             throw new SetupException("kernel '" + asked + "': " + EXPECTED);
         }
-        String version = matcher.group(1);
-        String pages = matcher.group(2);
-        return new KernelVersion(version == null ? "" : version, pages == null ? "" : pages);
+        return new KernelVersion(String.valueOf(matcher.group(1)), String.valueOf(matcher.group(2)));
     }
 
     boolean newest() {
@@ -67,8 +64,7 @@ record KernelVersion(String version, String pages) {
     /** A package and the apt source that offers it. */
     record Offer(Apt apt, Apt.Wanted offered) {}
 
-    /** The newest package of this version with such a name, or null if no suite has one. */
-    @Nullable
+    /** The newest package of this version with such a name. Throws {@link SetupException} if no suite has one. */
     Offer offer(Function<Suite, Apt> apts, Pattern names) {
         Offer best = null;
         for (Suite suite : suites()) {
@@ -84,6 +80,10 @@ record KernelVersion(String version, String pages) {
                 break;
             }
         }
+        if (best == null) {
+            String looked = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
+            throw new SetupException("kernel " + version + pages + ": found none in " + looked + ", " + EXPECTED);
+        }
         return best;
     }
 
@@ -98,7 +98,6 @@ record KernelVersion(String version, String pages) {
 
     /** The kernel's name in the cache, given its package version. */
     String name(String found) {
-        Matcher matcher = MAJOR_AND_MINOR.matcher(found);
-        return (newest() && matcher.matches() ? String.valueOf(matcher.group(1)) : version) + pages;
+        return (newest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pages;
     }
 }

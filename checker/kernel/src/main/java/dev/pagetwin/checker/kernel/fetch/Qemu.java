@@ -4,6 +4,7 @@ import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.QemuVersion;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.kernel.vm.VmHost;
 import java.io.IOException;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
 /** Provides the QEMU executable: Debian's, or one that the user names. */
 final class Qemu {
     /** The oldest usable major version. Older ones stored one tag byte per page. */
-    static final int OLDEST = 10;
+    static final int OLDEST = QemuVersion.OLDEST.major();
 
     private static final Pattern VERSION = Pattern.compile("version (\\d+)(\\.\\d+)*");
     static final String PROGRAM = "qemu-system-aarch64";
@@ -38,9 +39,13 @@ final class Qemu {
 
     /** Returns QEMU's version. Fails if it is too old or cannot load plugins. */
     static String version(Path program, Path scratch) {
-        String version = versionOf(program, scratch);
-        int major = Integer.parseInt(version.replaceFirst("\\..*", ""));
-        if (major < OLDEST) {
+        Subprocess.Result result = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
+        Matcher matcher = VERSION.matcher(result.out());
+        if (!result.succeeded() || !matcher.find()) {
+            throw new SetupException(program + ": found no version of QEMU, " + result.errorLine());
+        }
+        String version = matcher.group().replaceFirst("version ", "");
+        if (QemuVersion.parse(version).major() < OLDEST) {
             throw new SetupException(program + ": found QEMU " + version + ", expected " + OLDEST
                     + " or newer: older versions store one tag byte per page instead of one tag per granule");
         }
@@ -82,25 +87,15 @@ final class Qemu {
         }
     }
 
-    /** Parses the output of {@code --version}. */
-    static String versionOf(Path program, Path scratch) {
-        Subprocess.Result result = new Subprocess(program.toString(), "--version").run(scratch, Duration.ofMinutes(1));
-        Matcher matcher = VERSION.matcher(result.out());
-        if (!result.succeeded() || !matcher.find()) {
-            throw new SetupException(program + ": found no version of QEMU, " + result.errorLine());
-        }
-        return matcher.group().replaceFirst("version ", "");
-    }
-
     /** Makes the user's QEMU the cached one. */
     static void use(Path program, Path directory) {
         Directories.whole(directory, to -> Files.createSymbolicLink(to.resolve(PROGRAM), program));
     }
 
     /** Downloads Debian's QEMU with its libraries, and xz for decompressing modules. */
-    static FetchedPackages fetch(Apt apt, Path directory, Path scratch) {
-        return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, scratch, (root, to) -> {
-            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to, scratch);
+    static Apt.Fetched fetch(Apt apt, Path directory) {
+        return apt.install(List.of("qemu-system-arm", "xz-utils"), directory, (root, to) -> {
+            new BundledPrograms(root).take(List.of("usr/bin/" + PROGRAM, "usr/bin/xz"), to);
             BundledPrograms.copyAll(root.resolve("usr/share/qemu"), to.resolve("share"));
             BundledPrograms.launcher(to, PROGRAM, " -L \"$here/share\"");
             BundledPrograms.launcher(to, "xz", "");

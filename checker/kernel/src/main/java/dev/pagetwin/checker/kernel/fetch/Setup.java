@@ -26,6 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Fetches and builds what a guest needs, unless it is cached. Every method may throw {@link SetupException}. */
@@ -42,7 +44,7 @@ public final class Setup {
     private final Consumer<String> say;
     private final Consumer<String> doing;
     private final Map<String, Apt> apts = new HashMap<>();
-    private final List<FetchedPackages> fetched = new ArrayList<>();
+    private final List<Apt.Fetched> fetched = new ArrayList<>();
     private boolean usesPath = true;
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost host;
@@ -113,9 +115,8 @@ public final class Setup {
         return locked(() -> {
             require(missing(!Files.exists(new GuestFiles(cache).path("executor"))));
             if (BuiltKernel.names(kernel)) {
-                KernelImage own = new BuiltKernel(cache)
-                        .at(kernel.stream().map(Path::of).toList(), modules)
-                        .image();
+                KernelImage own =
+                        new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
                 return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
             }
             KernelVersion version = KernelVersion.of(kernel.get(0));
@@ -155,13 +156,34 @@ public final class Setup {
             Path directory = cache.root().resolve("libc");
             if (!Files.exists(directory) && Apt.available()) {
                 List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
-                reportFetched(
-                        "libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, cache.scratch(), (root, to) -> {
-                            Files.move(root.resolve("usr"), to.resolve("usr"));
-                            Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
-                        }));
+                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (root, to) -> {
+                    Files.move(root.resolve("usr"), to.resolve("usr"));
+                    Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
+                }));
             }
             return directory;
+        });
+    }
+
+    /**
+     * Unpacks Debian's sources of a version as a new directory, and returns the version of their package. They are GPL-2.0.
+     *
+     * @param directories the parts of the tree to keep; all if there are none
+     */
+    public String sources(String version, Path tree, List<String> directories) {
+        return locked(() -> {
+            KernelVersion.Offer offer = KernelVersion.of(version)
+                    .offer(suite -> apt(suite, "arm64"), Pattern.compile("linux-source-\\d.*"));
+            String name = offer.offered().name();
+            offer.apt().installExactly(List.of(offer.offered()), tree, (root, to) -> {
+                doing.accept("unpacking " + name);
+                String archive = root + "/usr/src/" + name + ".tar.xz";
+                List<String> tar =
+                        new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
+                directories.forEach(directory -> tar.add(name + "/" + directory));
+                new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+            });
+            return offer.offered().version();
         });
     }
 
@@ -257,11 +279,11 @@ public final class Setup {
     }
 
     private void total() {
-        long bytes = fetched.stream().mapToLong(FetchedPackages::bytes).sum();
+        long bytes = fetched.stream().mapToLong(Apt.Fetched::bytes).sum();
         String got = fetched.isEmpty()
                 ? "nothing fetched, everything is cached"
                 : "fetched "
-                        + fetched.stream().mapToInt(FetchedPackages::packages).sum() + " packages, "
+                        + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
                         + Directories.megabytes(bytes);
         say.accept(got + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
     }
@@ -279,14 +301,9 @@ public final class Setup {
     }
 
     static List<Path> onPath(List<String> names) {
-        List<Path> programs = new ArrayList<>();
-        for (String name : names) {
-            Path program = Subprocess.onPath(name);
-            if (program != null) {
-                programs.add(program);
-            }
-        }
-        return programs;
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(Subprocess.onPath(name)))
+                .toList();
     }
 
     /**
@@ -294,7 +311,7 @@ public final class Setup {
      * one only if the user chose it, or those on PATH would not do.
      */
     private <T> T choose(
-            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<FetchedPackages> fetch) {
+            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
         List<Path> candidates = Files.exists(cached) ? List.of(cached) : usesPath ? onPath : List.of();
         for (Path program : candidates) {
             try {
@@ -329,7 +346,7 @@ public final class Setup {
                     directory.resolve(Bubblewrap.PROGRAM),
                     onPath(List.of(Bubblewrap.PROGRAM)),
                     program -> Bubblewrap.trial(program, cache.scratch()),
-                    () -> Bubblewrap.fetch(hosts(), directory, cache.scratch()));
+                    () -> Bubblewrap.fetch(hosts(), directory));
             return sandbox;
         } catch (SetupException e) {
             if (!stop.requested()) {
@@ -358,7 +375,7 @@ public final class Setup {
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
                     this::tryQemu,
-                    () -> Qemu.fetch(hosts(), cache.qemuDirectory(), cache.scratch()));
+                    () -> Qemu.fetch(hosts(), cache.qemuDirectory()));
         }
         return host;
     }
@@ -380,41 +397,36 @@ public final class Setup {
                     Compiler.in(directory),
                     Compiler.onPath(),
                     gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
-                    () -> Compiler.fetch(hosts(), directory, cache.scratch()));
+                    () -> Compiler.fetch(hosts(), directory));
         }
         return toolchain;
     }
 
-    private KernelImage kernel(KernelVersion flavour) {
+    private KernelImage kernel(KernelVersion wanted) {
+        String asked = wanted.version() + wanted.pages();
         for (KernelImage image : cache.kernels()) {
-            boolean marked = Files.exists(cache.directoryOf(image.name()).resolve("newest"));
-            String name = flavour.version() + flavour.pages();
-            if (image.name().equals(name) || flavour.newest() && flavour.pages().isEmpty() && marked) {
-                if (Checksums.intact(cache.directoryOf(image.name()))) {
+            Path directory = cache.directoryOf(image.name());
+            if (image.name().equals(asked) || Files.exists(directory.resolve(asked))) {
+                if (Checksums.intact(directory)) {
                     return image;
                 }
                 say.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
             }
         }
-        Kernels kernels = new Kernels(cache, suite -> apt(suite, "arm64"), cache.scratch());
-        Kernels.Found found = kernels.find(flavour);
-        reportFetched("kernel " + found.name(), kernels.fetch(found));
-        if (flavour.newest()) {
-            marked(found.name());
-        }
-        return cache.kernel(found.name());
+        KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64"), wanted.images());
+        Apt.Wanted image = offer.offered();
+        String name = wanted.name(image.version());
+        List<Apt.Wanted> parts = offer.apt().following(image.name(), wanted.parts());
+        reportFetched("kernel " + name, offer.apt().installExactly(parts, cache.directoryOf(name), (root, to) -> {
+            KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
+            Checksums.record(to);
+            // Records which version "newest" is, for offline runs.
+            Files.createFile(to.resolve(asked));
+        }));
+        return cache.kernel(name);
     }
 
-    /** Records which version {@code newest} resolved to, for offline runs. */
-    private void marked(String name) {
-        try {
-            Files.writeString(cache.directoryOf(name).resolve("newest"), "");
-        } catch (IOException e) {
-            throw Directories.failed(cache.directoryOf(name), e);
-        }
-    }
-
-    private void reportFetched(String what, FetchedPackages one) {
+    private void reportFetched(String what, Apt.Fetched one) {
         fetched.add(one);
         say.accept(what + ": " + one.line());
     }

@@ -1,34 +1,28 @@
 package dev.pagetwin.checker.kernel.fetch;
 
+import dev.pagetwin.checker.target.Output;
 import java.nio.file.Path;
 import java.util.List;
 
 /** A Debian suite and its security suite, as named in sources.list. */
 enum Suite {
     /** Only for its keys. */
-    BULLSEYE("bullseye", ""),
-    BOOKWORM("bookworm", "bookworm-security"),
-    BOOKWORM_BACKPORTS("bookworm-backports", ""),
-    TRIXIE("trixie", "trixie-security"),
-    TRIXIE_BACKPORTS("trixie-backports", ""),
-    SID("sid", "");
-
-    private final String word;
-    private final String security;
-
-    Suite(String word, String security) {
-        this.word = word;
-        this.security = security;
-    }
+    BULLSEYE,
+    BOOKWORM,
+    BOOKWORM_BACKPORTS,
+    TRIXIE,
+    TRIXIE_BACKPORTS,
+    SID;
 
     String word() {
-        return word;
+        return Output.lower(this).replace('_', '-');
     }
 
     /** Lines of sources.list for one architecture. */
     List<String> lines(Mirror.Sites sites, Path keyring, String architecture) {
         String head = "deb [arch=" + architecture + " signed-by=" + keyring + "] ";
-        String own = head + sites.main() + " " + word + " main";
-        return security.isEmpty() ? List.of(own) : List.of(own, head + sites.security() + " " + security + " main");
+        String own = head + sites.main() + " " + word() + " main";
+        String security = head + sites.security() + " " + word() + "-security main";
+        return this == BOOKWORM || this == TRIXIE ? List.of(own, security) : List.of(own);
     }
 }

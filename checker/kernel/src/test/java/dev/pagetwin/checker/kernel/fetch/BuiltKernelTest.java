@@ -46,11 +46,11 @@ class BuiltKernelTest {
         return tree;
     }
 
-    private BuiltKernel.Found at(Path path) throws IOException {
+    private KernelImage at(Path path) throws IOException {
         return at(List.of(path), null);
     }
 
-    private BuiltKernel.Found at(List<Path> paths, @Nullable Path modules) throws IOException {
+    private KernelImage at(List<Path> paths, @Nullable Path modules) throws IOException {
         Files.createDirectories(directory.resolve("cache/qemu"));
         BundledPrograms.script(directory.resolve("cache/qemu/xz"), "exit 1");
         return new BuiltKernel(KernelCache.at(directory.resolve("cache"))).at(paths, modules);
@@ -88,11 +88,9 @@ class BuiltKernelTest {
         return deb(place, "modules", "zram.ko", "ELF\0vermagic=6.12.0-rc1 SMP\0".getBytes(StandardCharsets.US_ASCII));
     }
 
-    private static void assertWhole(BuiltKernel.Found found) throws IOException {
-        assertThat(found.image().image()).hasBinaryContent(image());
-        assertThat(Modules.loadOrder(found.image().modules()))
-                .map(Directories::name)
-                .containsExactly("zram.ko");
+    private static void assertWhole(KernelImage found) throws IOException {
+        assertThat(found.image()).hasBinaryContent(image());
+        assertThat(Modules.loadOrder(found.modules())).map(Directories::name).containsExactly("zram.ko");
     }
 
     @Test
@@ -114,16 +112,16 @@ class BuiltKernelTest {
         assertWhole(at(modules));
         assertWhole(at(deb("all", "image", "README", new byte[1])));
 
-        String config = KernelConfig.enough().replace("CONFIG_KSM=y", "");
+        String config = KernelConfig.enough().replace("CONFIG_SWAP=y", "");
         deb("all", "base", "config", config.getBytes(StandardCharsets.US_ASCII));
-        assertThat(at(binary).lacks()).containsExactly("SKIP KSM: no CONFIG_KSM");
+        assertThatThrownBy(() -> at(binary)).hasMessageEndingWith("required: no CONFIG_SWAP");
     }
 
     @Test
     void unpacksADamagedImageAgain() throws IOException {
         Path binary = binary("all");
         modules("all");
-        Files.write(at(binary).image().image(), Arrays.copyOf(image(), 300));
+        Files.write(at(binary).image(), Arrays.copyOf(image(), 300));
         assertWhole(at(binary));
     }
 
@@ -142,12 +140,12 @@ class BuiltKernelTest {
     @Test
     void anImageIsTakenAsItIsOrPacked() throws IOException {
         Path plain = Files.write(directory.resolve("Image"), image());
-        assertThat(at(plain).image().release()).isEqualTo("6.12.0-rc1");
+        assertThat(at(plain).release()).isEqualTo("6.12.0-rc1");
         Path packed = directory.resolve("Image.gz");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
             out.write(image());
         }
-        assertThat(at(packed).image().release()).isEqualTo("6.12.0-rc1");
+        assertThat(at(packed).release()).isEqualTo("6.12.0-rc1");
     }
 
     @Test
@@ -158,10 +156,8 @@ class BuiltKernelTest {
         Path module = tree.resolve("drivers/block/zram/zram.ko");
         Files.createDirectories(Directories.parent(module));
         Files.writeString(module, "ELF\0vermagic=6.12.0-rc1 SMP\0depends=\0");
-        BuiltKernel.Found found = at(tree);
-        assertThat(found.lacks()).isEmpty();
-        assertThat(found.image().modules().resolve("drivers/block/zram/zram.ko"))
-                .exists();
+        KernelImage found = at(tree);
+        assertThat(found.modules().resolve("drivers/block/zram/zram.ko")).exists();
         Files.writeString(module, "ELF\0vermagic=6.12.0-rc2 SMP\0depends=\0");
         refusedAs(tree, module + ": found a module of 6.12.0-rc2, expected one of 6.12.0-rc1");
     }
@@ -169,7 +165,9 @@ class BuiltKernelTest {
     @Test
     void reportsMissingConfigOptions() throws IOException {
         Path tree = tree(KernelConfig.enough().replace("CONFIG_KSM=y", "# CONFIG_KSM is not set"));
-        assertThat(at(tree).lacks()).containsExactly("SKIP KSM: no CONFIG_KSM");
+        assertThat(at(tree).image()).exists();
+        assertThat(KernelConfig.missing(Files.readString(tree.resolve(".config"))))
+                .containsExactly("SKIP KSM: no CONFIG_KSM");
         tree(KernelConfig.enough().replace("CONFIG_SWAP=y", ""));
         refusedAs(tree, tree.resolve("arch/arm64/boot/Image") + ": required: no CONFIG_SWAP");
     }

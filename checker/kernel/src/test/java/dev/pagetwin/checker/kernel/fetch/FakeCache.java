@@ -31,9 +31,9 @@ public final class FakeCache {
                 "echo $$ >>\"${0%/*}/../pids\"",
                 "echo \"$@\" >>\"${0%/*}/../arguments\"",
                 "if rm \"${0%/*}/../" + KILL_NEXT + "\" 2>/dev/null; then kill -9 $$; fi",
-                "exec " + BundledPrograms.quoted(System.getProperty("java.home") + "/bin/java")
+                "exec " + quoted(System.getProperty("java.home") + "/bin/java")
                         + " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -cp "
-                        + BundledPrograms.quoted(System.getProperty("java.class.path")) + " " + FakeQemu.class.getName()
+                        + quoted(System.getProperty("java.class.path")) + " " + FakeQemu.class.getName()
                         + " \"$@\"");
     }
 
@@ -50,5 +50,9 @@ public final class FakeCache {
                 "case $* in --version | -d* | *" + Qemu.TRIAL_IMAGE + "*) echo version 10.0 plugin; exit; esac",
                 String.join("\n", boot));
         return qemu;
+    }
+
+    private static String quoted(String word) {
+        return "'" + word.replace("'", "'\\''") + "'";
     }
 }

@@ -51,18 +51,9 @@ class KernelCacheTest {
         Files.createDirectories(directory.resolve("kernels/.new-unfinished"));
         Files.createDirectories(directory.resolve("kernels/5.10"));
         assertThat(cache.kernels()).extracting(KernelImage::name).containsExactly("6.1", "6.12", "6.12-16k", "7.2");
-        assertThat(cache.kernel("newest").release()).isEqualTo("7.2.13-cloud-arm64");
+        assertThat(cache.kernel("7.2").release()).isEqualTo("7.2.13-cloud-arm64");
         assertThat(cache.kernel("6.1").modules())
                 .isEqualTo(directory.resolve("kernels/6.1").resolve("lib/modules/6.1.0-56-cloud-arm64"));
-    }
-
-    @Test
-    void reportsAMissingFileWithItsSetupCommand() throws IOException {
-        assertThatThrownBy(() -> cache.kernel("6.12"))
-                .isInstanceOf(SetupException.class)
-                .hasMessage("kernel 6.12: not in " + directory + ", which has none; pagetwin setup gets it");
-        kernel("6.1", "6.1.0");
-        assertThatThrownBy(() -> cache.kernel("6.12")).hasMessageContaining("which has 6.1; pagetwin setup");
     }
 
     @Test

@@ -2,8 +2,6 @@ package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.vm.Layout;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -23,11 +21,7 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
     }
 
     public byte[] imageBytes() {
-        try {
-            return Files.readAllBytes(image());
-        } catch (IOException e) {
-            throw Directories.failed(image(), e);
-        }
+        return Directories.bytes(image());
     }
 
     public Path vmlinux() {
@@ -35,12 +29,14 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
     }
 
     public Layout layout() {
-        Path file = directory.resolve("layout");
-        try {
-            return Layout.parse(Files.readString(file));
-        } catch (IOException e) {
-            throw Directories.failed(file, e);
-        }
+        return Layout.parse(Directories.text(directory.resolve("layout")));
+    }
+
+    /** A path of the debug information, relative to the tree if it lies there. */
+    public String relative(String file) {
+        Path root = Path.of(sourceRoot).normalize();
+        Path path = Path.of(file).normalize();
+        return (path.startsWith(root) ? root.relativize(path) : path).toString();
     }
 
     Path warnings() {

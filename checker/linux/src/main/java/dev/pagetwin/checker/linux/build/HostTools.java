@@ -26,7 +26,15 @@ final class HostTools {
     /** A sandbox in which they have passed a trial. Throws {@link BadInput} if one does not work. */
     static Sandbox addTo(Sandbox sandbox, Path scratch) {
         Sandbox all = visibleIn(sandbox);
-        trial(all, scratch);
+        Directories.beside(scratch, directory -> {
+            Subprocess.Result result = new Subprocess(all.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
+                    .in(directory)
+                    .run(directory, Duration.ofMinutes(5));
+            if (!result.succeeded()) {
+                throw new BadInput("building a kernel needs gcc with libc6-dev, make, flex, bison, bc and perl, and one"
+                        + " of them fails on this machine: " + result.errorLine());
+            }
+        });
         return all;
     }
 
@@ -37,17 +45,5 @@ final class HostTools {
             all = program == null ? all : all.running(program);
         }
         return all;
-    }
-
-    private static void trial(Sandbox sandbox, Path scratch) {
-        Directories.beside(scratch, directory -> {
-            Subprocess.Result result = new Subprocess(sandbox.writing(directory).wrap(List.of("sh", "-ec", TRIAL)))
-                    .in(directory)
-                    .run(directory, Duration.ofMinutes(5));
-            if (!result.succeeded()) {
-                throw new BadInput("building a kernel needs gcc with libc6-dev, make, flex, bison, bc and perl, and one"
-                        + " of them fails on this machine: " + result.errorLine());
-            }
-        });
     }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.pagetwin.checker.host.Digest;
 import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.SetupException;
 import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.ObjectSet.State;
@@ -171,11 +170,10 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     private void shell(String script) {
-        Subprocess.Result result =
-                new Subprocess("sh", "-ec", script).in(directory).run(directory, Duration.ofMinutes(30));
-        if (!result.succeeded()) {
-            throw new SetupException(directory + ": " + result.errorLine());
-        }
+        new Subprocess("sh", "-ec", script)
+                .in(directory)
+                .run(directory, Duration.ofMinutes(30))
+                .orThrow(directory + ": ");
     }
 
     /**
@@ -354,11 +352,8 @@ record Workspace(BuildCache cache, Path directory) {
         Set<String> linked = new HashSet<>();
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {
             if (archive.equals("vmlinux.a") || Files.exists(objects().resolve(archive))) {
-                Subprocess.Result result = tools.run(objects(), "ar", "t", archive);
-                if (!result.succeeded()) {
-                    throw new SetupException(objects().resolve(archive) + ": cannot be read, " + result.errorLine());
-                }
-                result.out()
+                tools.run(objects(), "ar", "t", archive)
+                        .orThrow(objects().resolve(archive) + ": cannot be read, ")
                         .lines()
                         .forEach(
                                 member -> linked.add(Path.of(member).normalize().toString()));

@@ -49,10 +49,9 @@ final class LineDump {
                     "-W",
                     "--debug-dump=decodedline",
                     build.vmlinux().toString()));
-            Subprocess.Result result = new Subprocess(command).run(build.directory(), Duration.ofMinutes(10));
-            if (!result.succeeded()) {
-                throw new SetupException(tools.prefix() + "readelf: " + result.errorLine());
-            }
+            new Subprocess(command)
+                    .run(build.directory(), Duration.ofMinutes(10))
+                    .orThrow(tools.prefix() + "readelf: ");
             try (BufferedReader reader = Files.newBufferedReader(text, ISO_8859_1)) {
                 reader.lines().forEach(dump::accept);
             }
@@ -119,10 +118,7 @@ final class LineDump {
     }
 
     private String path(String heading) {
-        Path root = Path.of(build.sourceRoot()).normalize();
-        Path path = Path.of(new String(
-                        heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1), UTF_8))
-                .normalize();
-        return (path.startsWith(root) ? root.relativize(path) : path).toString();
+        return build.relative(
+                new String(heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1), UTF_8));
     }
 }

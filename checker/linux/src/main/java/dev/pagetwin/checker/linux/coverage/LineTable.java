@@ -31,13 +31,6 @@ public final class LineTable {
         this.files = files;
     }
 
-    /** The table of these files, relative to the tree. */
-    public static LineTable of(Build build, Toolchain tools, Set<String> paths) {
-        LineTable table = of(build, tools);
-        table.files.keySet().removeIf(path -> !paths.contains(path));
-        return table;
-    }
-
     /** The table of the whole kernel. It is decoded once, and cached in the build's directory. */
     public static LineTable of(Build build, Toolchain tools) {
         Path cache = build.directory().resolve("lines-1");

@@ -1,14 +1,11 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import dev.pagetwin.checker.csource.SourceFile;
 import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.build.Kconfig;
 import dev.pagetwin.checker.linux.patch.Series;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -47,7 +44,7 @@ final class PatchedTree {
                 .sorted()
                 .sorted(Comparator.comparingInt(path -> changed.contains(path) ? 0 : path.contains("mm/") ? 1 : 2))
                 .toList();
-        options = read(build.config())
+        options = Directories.text(build.config())
                 .lines()
                 .filter(line -> line.startsWith("CONFIG_") && !line.endsWith("=m"))
                 .map(line -> line.split("=")[0])
@@ -123,14 +120,6 @@ final class PatchedTree {
     }
 
     String text(String path) {
-        return texts.computeIfAbsent(path, any -> read(root.resolve(path)));
-    }
-
-    private static String read(Path file) {
-        try {
-            return Files.readString(file, ISO_8859_1);
-        } catch (IOException e) {
-            throw Directories.failed(file, e);
-        }
+        return texts.computeIfAbsent(path, any -> Directories.text(root.resolve(path)));
     }
 }

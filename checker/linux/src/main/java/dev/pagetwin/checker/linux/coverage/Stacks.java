@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.host.Subprocess;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.linux.build.Build;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -82,12 +80,9 @@ public final class Stacks {
      * Trace#instruction}. Each comes with its place, such as {@code mm/rmap.c:12}, and those where it was inlined.
      */
     Map<Integer, List<String>> branchesNear(BitSet instructions) {
-        if (symbols.isEmpty()) {
-            readSymbols();
-        }
         ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        long text = symbols.getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
-        List<Long> branches = symbols.values().stream()
+        long text = symbols().getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
+        List<Long> branches = symbols().values().stream()
                 .flatMap(List::stream)
                 .filter(one -> 0 <= one.address - text && one.address - text + one.size <= image.limit())
                 .filter(one -> !instructions
@@ -113,10 +108,7 @@ public final class Stacks {
      * of a file system. They are numbered as by {@link Trace#instruction}. Empty if there is none.
      */
     public String firstInMm(List<Integer> instructions) {
-        if (symbols.isEmpty()) {
-            readSymbols();
-        }
-        long text = symbols.getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
+        long text = symbols().getOrDefault("_text", List.of(new Symbol(0, 0))).get(0).address;
         List<Long> addresses = instructions.stream()
                 .map(one -> text + (long) INSTRUCTION_BYTES * (one - Trace.instruction(text)))
                 .toList();
@@ -131,11 +123,8 @@ public final class Stacks {
 
     /** The source files of some functions, by their first instructions. One without line numbers is left out. */
     public Map<Integer, String> files(Set<Integer> functions) {
-        if (symbols.isEmpty()) {
-            readSymbols();
-        }
         Map<Integer, String> files = new HashMap<>();
-        sources(symbols.values().stream()
+        sources(symbols().values().stream()
                         .flatMap(List::stream)
                         .map(Symbol::address)
                         .filter(address -> functions.contains(Trace.instruction(address)))
@@ -164,10 +153,7 @@ public final class Stacks {
     }
 
     private List<Symbol> candidates(Matcher frame) {
-        if (symbols.isEmpty()) {
-            readSymbols();
-        }
-        List<Symbol> named = symbols.getOrDefault(String.valueOf(frame.group("symbol")), List.of());
+        List<Symbol> named = symbols().getOrDefault(String.valueOf(frame.group("symbol")), List.of());
         return named.size() < 2 || frame.group("size") == null
                 ? named
                 : named.stream()
@@ -179,7 +165,10 @@ public final class Stacks {
         return Long.parseLong(String.valueOf(frame.group(group)), 16);
     }
 
-    private void readSymbols() {
+    private Map<String, List<Symbol>> symbols() {
+        if (!symbols.isEmpty()) {
+            return symbols;
+        }
         List<String[]> rows = run("nm", List.of("--defined-only"))
                 .lines()
                 .map(line -> line.split(" "))
@@ -193,6 +182,7 @@ public final class Stacks {
             symbols.computeIfAbsent(row[2], any -> new ArrayList<>())
                     .add(new Symbol(address, next == null ? 0 : next - address));
         }
+        return symbols;
     }
 
     /** For each address, the function that has it and those that it is inlined into, innermost first. */
@@ -210,7 +200,7 @@ public final class Stacks {
                 sources.computeIfAbsent(address, any -> new ArrayList<>())
                         .add(new Source(
                                 String.valueOf(found.group(2)),
-                                relative(String.valueOf(found.group(3))) + ":" + found.group(4)));
+                                build.relative(String.valueOf(found.group(3))) + ":" + found.group(4)));
             }
         }
         return sources;
@@ -221,16 +211,6 @@ public final class Stacks {
         String[] all = Stream.concat(
                         arguments.stream(), Stream.of(build.vmlinux().toString()))
                 .toArray(String[]::new);
-        Subprocess.Result result = tools.run(build.directory(), tool, all);
-        if (!result.succeeded()) {
-            throw new SetupException(tool + ": " + result.errorLine());
-        }
-        return result.out();
-    }
-
-    private String relative(String file) {
-        Path root = Path.of(build.sourceRoot()).normalize();
-        Path path = Path.of(file).normalize();
-        return (path.startsWith(root) ? root.relativize(path) : path).toString();
+        return tools.run(build.directory(), tool, all).orThrow(tool + ": ");
     }
 }
