@@ -6,8 +6,7 @@ import dev.pagetwin.checker.kernel.fetch.KernelConfig;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.linux.build.BuildCache;
 import dev.pagetwin.checker.linux.options.KernelCacheOptions;
-import dev.pagetwin.checker.linux.options.MirrorOptions;
-import dev.pagetwin.checker.linux.options.SandboxOptions;
+import dev.pagetwin.checker.linux.options.SetupOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.target.BadInput;
@@ -19,7 +18,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -71,10 +69,7 @@ final class SetupCommand extends Command {
     private @Nullable Path tree;
 
     @Mixin
-    private SandboxOptions sandbox = new SandboxOptions();
-
-    @Mixin
-    private MirrorOptions mirror = new MirrorOptions();
+    private SetupOptions host = new SetupOptions();
 
     @Option(
             names = "--kconfig",
@@ -112,8 +107,7 @@ final class SetupCommand extends Command {
         }
         List<String> wanted = kernels.isEmpty() ? List.of("6.1", "6.12", "newest") : kernels;
         try (ProgressReporter progress = progressReporter("setup")) {
-            Consumer<String> doing = what -> progress.at(what, 0, 0);
-            Setup setup = sandbox.apply(new Setup(choice.cache(), mirror.mirror(), this::say, doing, stop()));
+            Setup setup = host.setup(choice.cache(), this::say, progress, stop());
             (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
             if (sources != null) {
                 String version = setup.sources(kernels.isEmpty() ? "6.12" : kernels.get(0), sources, List.of());

@@ -129,8 +129,7 @@ final class TargetOptions {
         }
         Setup setup = kernel.setup(cache.cache(), command, context.progress());
         try {
-            return tests.compile(
-                    new ProgramBuilder(setup, cache.cache().root(), null, Overlay.NONE, context.progress()));
+            return tests.compile(new ProgramBuilder(setup, null, Overlay.NONE, context.progress()));
         } catch (SetupException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -140,7 +140,10 @@ class CheckLinuxTest {
         assertThat(ran.out()).endsWith("\nPASS: no new failure; 1 of 1 changed line ran; no behaviour change\n");
         assertThat(directory.resolve("new/pagetwin-report.txt"))
                 .content()
-                .contains("breadth-first", "fault-injection", "races", "random", "start states", "left out");
+                .contains("breadth-first", "fault-injection", "races", "random", "start states", "left out")
+                .containsPattern("transitions whose reads only the base can judge: \\d")
+                .doesNotContainPattern("(?m)^(left out|searched) +\\d")
+                .doesNotContain("changed branches");
     }
 
     @Test

@@ -162,4 +162,13 @@ class FeatureSeriesTest {
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words().contains("a further search of the base")).isEqualTo(searched);
     }
+
+    /** Only the search of the base repeats that call. It runs only if the first search has found nothing. */
+    @Test
+    void thePatchedKernelMakesTheCallsThatRanADeletedLineOnTheBase() {
+        Ran ran = check("--- a/mm/far.c\n+++ b/mm/far.c\n@@ -6,2 +6,2 @@\n-repair();\n }\n+// "
+                + seed("warning unrepaired on madvise.keeponfork, madvise.keeponfork") + " \n");
+        assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
+        assertThat(ran.words()).contains("a further search of the base", "WARNING in unrepaired");
+    }
 }

@@ -33,6 +33,11 @@ public record RunContext(
         return new RunContext(budget, other, threads, out, progress, stop, baseline, errors);
     }
 
+    /** Whether a result fails the run: it is a new failure that the baseline does not accept. */
+    public boolean fails(TestResult test) {
+        return test.isNewFailure() && !baseline.accepts(test.signature());
+    }
+
     /** Runs an action that writes a file, and returns whether it succeeded. A full disk must not lose the results. */
     public boolean tryWrite(Runnable writer) {
         try {

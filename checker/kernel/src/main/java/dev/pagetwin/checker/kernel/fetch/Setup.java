@@ -63,6 +63,10 @@ public final class Setup {
         this.doing = doing;
     }
 
+    public KernelCache cache() {
+        return cache;
+    }
+
     /** From now on, builds and guests are not confined. */
     public Setup withoutSandbox() {
         sandbox = Sandbox.NONE;

@@ -5,6 +5,8 @@ import dev.pagetwin.checker.kernel.vm.Layout;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A built kernel in the cache. Its files never change.
@@ -45,5 +47,11 @@ public record Build(Path directory, String sourceRoot, Set<String> inputs, List<
 
     public Path config() {
         return directory.resolve("config");
+    }
+
+    /** From the config's heading, so that it is known without a boot. */
+    public String release() {
+        Matcher heading = Pattern.compile("Linux/\\w+ (\\S+)").matcher(Directories.text(config()));
+        return heading.find() ? String.valueOf(heading.group(1)) : "unknown";
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.kernel.fetch.Cpio;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.fetch.Toolchain;
 import dev.pagetwin.checker.kernel.vm.Protocol;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.target.BadInput;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -38,8 +40,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param linux the tree under test, or null
  * @param version the files in which that tree differs from the disk
  */
-public record ProgramBuilder(
-        Setup setup, Path cache, @Nullable Path linux, Overlay version, Progress progress) {
+public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
     /** All that {@code make headers} sees. So its result can serve any series that has the same. */
     private static final String FOR_HEADERS =
             "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
@@ -60,7 +61,7 @@ public record ProgramBuilder(
     public byte[] build(UserProgram program) {
         Cpio archive = setup.programArchive().directory("bin").directory("lib");
         String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
-        try (BuildCache builds = new BuildCache(cache)) {
+        try (BuildCache builds = new BuildCache(setup.cache().root())) {
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
             if (program.tree() != null || program.file().toString().endsWith(".c")) {
                 Directories.beside(scratch, work -> archive.file(path, compile(program, builds, work)));
@@ -75,6 +76,11 @@ public record ProgramBuilder(
                 + program.arguments().stream().map(word -> word + "\0").collect(Collectors.joining());
         return archive.file(Protocol.COMMAND_FILE, command.getBytes(StandardCharsets.UTF_8))
                 .end();
+    }
+
+    /** Writes a guest's initramfs with such an archive to a directory. Linux unpacks one archive after the other. */
+    public static Path initramfs(VmConfig vm, byte[] archive, Path to) throws IOException {
+        return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
     }
 
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
@@ -165,9 +171,9 @@ public record ProgramBuilder(
     }
 
     /** The sources at or below some paths. A link comes after what is below it, so nothing is written through one. */
-    private Set<String> files(Path tree, String roots) throws IOException {
+    private Set<String> files(Path tree, String paths) throws IOException {
         Map<String, String> all = new TreeMap<>(Comparator.<String>reverseOrder());
-        for (String root : roots.split(" ")) {
+        for (String root : paths.split(" ")) {
             Path top = tree.resolve(root);
             (Files.isRegularFile(top) ? List.of(top) : Directories.files(top))
                     .forEach(file -> all.put(tree.relativize(file).toString(), ""));
@@ -180,8 +186,8 @@ public record ProgramBuilder(
         return sources;
     }
 
-    private void copy(Path tree, String roots, Path work) throws IOException {
-        for (String path : files(tree, roots)) {
+    private void copy(Path tree, String paths, Path work) throws IOException {
+        for (String path : files(tree, paths)) {
             Overlay.Entry entry = read(tree, path);
             Path file = work.resolve("src").resolve(path);
             if (entry.kind() != Overlay.Kind.DELETED) {

@@ -196,10 +196,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
     }
 
     private static JsonObject place(String path, int line) {
-        JsonObject json = new JsonObject();
-        json.addProperty("path", path);
-        json.addProperty("line", line);
-        return json;
+        return Json.object("path", path, "line", line);
     }
 
     private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.export.RunReport;
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.html.Templates;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
@@ -19,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -40,6 +42,10 @@ public record PatchPage(
         List<String> complete,
         @Nullable JsonObject matrix) {
     private static final int CONTEXT = 3;
+
+    private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
+
+    private record Hunk(int id, String location, String result, String look, List<Map<String, String>> rows) {}
 
     /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
     public String html() {
@@ -77,24 +83,18 @@ public record PatchPage(
         return test.counterexample() != null || test.equals(problems.get(0));
     }
 
-    private static Map<String, Object> test(TestResult test) {
+    private static Test test(TestResult test) {
         Path file = test.counterexample();
-        return Map.of(
-                "name",
+        return new Test(
                 test.name(),
-                "text",
                 test.verdict() == Verdict.PASS ? test.message() : test.text(),
-                "hasLines",
                 !test.detail().isEmpty(),
-                "lines",
                 test.detail().lines().map(PatchPage::expandTabs).toList(),
-                "page",
                 test.html() == null ? "" : RunReport.page(test),
-                "file",
-                file == null ? "" : String.valueOf(file.getFileName()));
+                file == null ? "" : Directories.name(file));
     }
 
-    private static Map<String, Object> hunk(int id, HunkCoverage coverage) {
+    private static Hunk hunk(int id, HunkCoverage coverage) {
         Series.Hunk hunk = coverage.hunk();
         List<String> before = lines(coverage.file().before());
         List<String> after = lines(coverage.file().after());
@@ -126,21 +126,10 @@ public record PatchPage(
         for (int line = hunk.newLast() + 1; line <= last; line++) {
             rows.add(row("context", "", line, " ", after));
         }
-        return Map.of(
-                "id",
-                id,
-                "location",
-                coverage.location(),
-                "result",
-                coverage.text(),
-                "look",
-                coverage.lines().stream()
-                        .map(ChangedLine::status)
-                        .min(Comparator.naturalOrder())
-                        .map(PatchPage::style)
-                        .orElse("context"),
-                "rows",
-                rows);
+        Optional<Status> worst =
+                coverage.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
+        String look = worst.map(PatchPage::style).orElse("context");
+        return new Hunk(id, coverage.location(), coverage.text(), look, rows);
     }
 
     private static String style(Status status) {
@@ -157,12 +146,8 @@ public record PatchPage(
     }
 
     private static List<String> lines(String bytes) {
-        return List.of(new String(bytes.getBytes(ISO_8859_1), UTF_8)
-                        .replaceFirst("\n\\z", "")
-                        .split("\n", -1))
-                .stream()
-                .filter(line -> !bytes.isEmpty())
-                .toList();
+        String text = new String(bytes.getBytes(ISO_8859_1), UTF_8).replaceFirst("\n\\z", "");
+        return bytes.isEmpty() ? List.of() : List.of(text.split("\n", -1));
     }
 
     private static String expandTabs(String line) {

@@ -60,10 +60,7 @@ public final class KernelOptions {
     private List<String> strategies = new ArrayList<>();
 
     @Mixin
-    private MirrorOptions mirror = new MirrorOptions();
-
-    @Mixin
-    private SandboxOptions sandbox = new SandboxOptions();
+    private SetupOptions host = new SetupOptions();
 
     public boolean failFast() {
         return failFast;
@@ -107,11 +104,11 @@ public final class KernelOptions {
             command.err().println(line);
             command.err().flush();
         };
-        return sandbox.apply(new Setup(cache, mirror.mirror(), say, doing -> progress.at(doing, 0, 0), command.stop()));
+        return host.setup(cache, say, progress, command.stop());
     }
 
     public Mirror mirror() {
-        return mirror.mirror();
+        return host.mirror();
     }
 
     String append() {

@@ -20,7 +20,6 @@ import dev.pagetwin.spec.syscall.Program;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /** Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict. */
@@ -95,8 +94,7 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
         builder.progress().at("confirming the C reproducer", 0, 0);
         StringBuilder output = new StringBuilder();
         Directories.beside(Directories.parent(kernel.initramfs()), work -> {
-            Path initramfs = Files.write(
-                    Files.copy(kernel.initramfs(), work.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+            Path initramfs = ProgramBuilder.initramfs(kernel, archive, work);
             try (Runner runner = new Runner(kernel.enlarged(initramfs, 0))) {
                 runner.run(selectSwap(setup));
                 Trace slice = runner.vm().execute(0);

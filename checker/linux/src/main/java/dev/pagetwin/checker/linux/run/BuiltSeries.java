@@ -1,54 +1,126 @@
 package dev.pagetwin.checker.linux.run;
 
+import dev.pagetwin.checker.host.Digest;
+import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.fetch.KernelImage;
+import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.build.CompileError;
 import dev.pagetwin.checker.linux.build.KernelBuilder;
 import dev.pagetwin.checker.linux.build.MiddlePatch;
 import dev.pagetwin.checker.linux.build.Warning;
+import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.text.Phrases;
+import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Both ends of a series, and what the compiler has to say about it. That changes no verdict.
+ * The kernels at both ends of a series, and what the compiler has to say about it. That changes no verdict.
  *
+ * @param builder builds the versions between them
  * @param base null if there is no patch, or the base does not build
+ * @param stacks of the patched kernel
  */
-record BuiltSeries(@Nullable Build base, Build patched) {
+record BuiltSeries(
+        LinuxTarget target,
+        Series series,
+        KernelBuilder builder,
+        @Nullable Build base,
+        Build patched,
+        Stacks stacks) {
+    private static final int NODE_MEGABYTES = 96;
+
+    /** The default config's image is far smaller. */
+    private static final long LARGE_IMAGE = 16 << 20;
+
     /**
      * @throws BadInput if only the series does not build
      * @throws Unsupported if neither it nor the base does
      */
-    static BuiltSeries of(KernelBuilder builder, Series series, RunContext context, KernelSummary summary) {
+    static BuiltSeries of(
+            LinuxTarget target, Series series, KernelBuilder builder, RunContext context, KernelSummary summary) {
         OverallProgress.stage(context, 0.3);
-        if (series.patches().isEmpty()) {
-            return new BuiltSeries(null, builder.build(series, series.base()));
+        Build base = null;
+        if (!series.patches().isEmpty()) {
+            builder.compileChanged(series);
+            try {
+                base = builder.build(series, series.base());
+                OverallProgress.stage(context, 0.2);
+            } catch (BadInput broken) {
+                summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
+                broken.lines().forEach(line -> summary.line(Topic.BASE, line));
+                summary.caveat("the base does not build");
+                summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
+                return reported(target, series, builder, null, repaired(builder, series, broken), summary);
+            }
         }
-        builder.compileChanged(series);
-        Build base;
-        try {
-            base = builder.build(series, series.base());
-        } catch (BadInput broken) {
-            summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
-            broken.lines().forEach(line -> summary.line(Topic.BASE, line));
-            summary.caveat("the base does not build");
-            summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
-            return new BuiltSeries(null, repaired(builder, series, broken));
+        return reported(target, series, builder, base, builder.build(series, series.patched()), summary);
+    }
+
+    private static BuiltSeries reported(
+            LinuxTarget target,
+            Series series,
+            KernelBuilder builder,
+            @Nullable Build base,
+            Build patched,
+            KernelSummary summary) {
+        if (base != null) {
+            builder.middlePatches(series, base, patched).forEach(patch -> report(patch, series, summary));
+            List<Warning> warnings = builder.newWarnings(series, base, patched);
+            warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
+            if (!warnings.isEmpty()) {
+                summary.caveat(Phrases.count(warnings.size(), "new compiler warning"));
+            }
         }
-        OverallProgress.stage(context, 0.2);
-        Build patched = builder.build(series, series.patched());
-        List<MiddlePatch> middle = builder.middlePatches(series, base, patched);
-        middle.forEach(patch -> report(patch, series, summary));
-        List<Warning> warnings = builder.newWarnings(series, base, patched);
-        warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
-        if (!warnings.isEmpty()) {
-            summary.caveat(Phrases.count(warnings.size(), "new compiler warning"));
-        }
-        return new BuiltSeries(base, patched);
+        int compiled = patched.compiled() + (base == null ? 0 : base.compiled());
+        summary.detail(Topic.BUILD, Phrases.count(compiled, "file") + " compiled");
+        LinuxTarget.Request request = target.request();
+        String config = Objects.toString(request.config(), "default") + (request.debug() ? ", debug" : "");
+        summary.line(Topic.CONFIG, patched.notes().stream().reduce(config, (text, note) -> text + "; " + note));
+        Stacks stacks = new Stacks(patched, target.setup().toolchain());
+        return new BuiltSeries(target, series, builder, base, patched, stacks);
+    }
+
+    List<String> changedFiles() {
+        return series.changes().stream().map(Series.FileChange::path).toList();
+    }
+
+    /** The guest for one of the kernels, with the user's settings. */
+    VmConfig vm(Build build) {
+        String config = Directories.text(build.config());
+        Path modules = build.directory().resolve("no-modules");
+        KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
+        // KASAN's quarantine keeps freed objects, which would count as leaked.
+        String slabs = config.contains("CONFIG_KASAN=y") ? "slub_debug=- " : "";
+        return target.setup()
+                .vm(image, megabytes(config, build.image().toFile().length()))
+                .withParameters(slabs + target.request().append())
+                .withLayout(build.layout())
+                .withSettings(target.request().settings());
+    }
+
+    private static int megabytes(String config, long imageBytes) {
+        int pages =
+                config.contains("CONFIG_ARM64_64K_PAGES=y") ? 4 : config.contains("CONFIG_ARM64_16K_PAGES=y") ? 2 : 1;
+        boolean debug = config.contains("CONFIG_KASAN=y") || config.contains("CONFIG_LOCKDEP=y");
+        return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
+    }
+
+    /** The base, or without one the only kernel. It decides the seed, and holds the index. */
+    Build first() {
+        return Objects.requireNonNullElse(base, patched);
+    }
+
+    /** A number below a million, the same for the same base. */
+    long seed() {
+        return HexFormat.fromHexDigitsToLong(Digest.of(first().imageBytes()), 0, 8) % 1_000_000;
     }
 
     /** The files that broke the base are compiled first, so this fails within seconds unless the series repairs them. */

@@ -11,14 +11,12 @@ import dev.pagetwin.checker.kernel.triage.ProgramJudge.Problem;
 import dev.pagetwin.checker.kernel.triage.TestOutput;
 import dev.pagetwin.checker.kernel.vm.GuestException;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Wrap;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -50,9 +48,7 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
         VmConfig vm = run.target().vm();
         VmConfig baseVm = run.target().base();
         Directories.beside(Directories.parent(vm.initramfs()), work -> {
-            // Linux unpacks one archive after the other.
-            Path initramfs = Files.write(
-                    Files.copy(vm.initramfs(), work.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+            Path initramfs = ProgramBuilder.initramfs(vm, archive, work);
             try (Runner tested = new Runner(guest(vm, initramfs));
                     Runner base = new Runner(guest(baseVm == null ? vm : baseVm, initramfs))) {
                 report(
@@ -63,11 +59,7 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
                 run.runner().coverage().or(tested.coverage());
                 ranOnBase.or(base.coverage());
             } catch (GuestException e) {
-                run.summary()
-                        .add(TestResult.of(
-                                name,
-                                Verdict.INCONCLUSIVE,
-                                run.context().stop().requested() ? "interrupted" : String.valueOf(e.getMessage())));
+                run.summary().add(KernelRun.guestError(name, e, run.context()));
             }
         });
         return ranOnBase;
@@ -113,18 +105,11 @@ public record CompiledProgram(String name, byte[] archive, boolean old) {
         if (judged.run().failures().stream().anyMatch(one -> one.kind() == Failure.Kind.LEAK)) {
             lines.add("  A mount, cgroup or file in /dev that each run leaves behind is a leak too.");
         }
-        Runnable write = () -> {
-            if (withheld) {
-                KernelFailures.createPrivate(directory);
-            }
-            Stream<String> failures = judged.run().failures().stream().map(one -> one.text() + "\n" + one.detail());
-            Output.write(
-                    file,
-                    Stream.concat(Stream.concat(output.stream(), log.stream()), failures)
-                            .collect(Collectors.joining("\n", "", "\n")));
-        };
+        List<String> complete = new ArrayList<>(output);
+        complete.addAll(log);
+        judged.run().failures().forEach(one -> complete.add(one.text() + "\n" + one.detail()));
         if ((withheld || output.size() > LINES_SHOWN || log.size() > LOG_LINES_SHOWN)
-                && run.context().tryWrite(write)) {
+                && run.failures().write(file, String.join("\n", complete) + "\n", withheld)) {
             lines.add("  complete output: " + file);
         }
         Optional.ofNullable(judged.onBase()).ifPresent(base -> lines.add("  base: " + summary(base)));

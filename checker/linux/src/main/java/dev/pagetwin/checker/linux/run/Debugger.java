@@ -7,7 +7,7 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.linux.build.DebugInfo;
+import dev.pagetwin.checker.linux.build.Build;
 import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.spec.syscall.Program;
@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -33,33 +34,14 @@ final class Debugger {
 
     private final KernelRun run;
     private final DebugRequest request;
-    private final @Nullable Sources sources;
+    private final @Nullable BuiltSeries built;
     private final Map<Runner, Recorder> recorders = new HashMap<>();
 
-    /**
-     * What is known of kernels that were built from a tree.
-     *
-     * @param base the same as {@code patched} if there is none
-     * @param changed the files that the series changes
-     * @param debugInfo compiles some files of the patched kernel again
-     */
-    record Sources(Stacks patched, Stacks base, Set<String> changed, Function<List<Path>, DebugInfo> debugInfo) {
-        /** Those of some functions that a trace shows, with their files. */
-        Map<Integer, String> traced(Stacks kernel, Set<Integer> functions) {
-            Map<Integer, String> files = kernel.files(functions);
-            files.values()
-                    .removeIf(file -> !changed.contains(file)
-                            && (!MM.matcher(file).matches()
-                                    || NOISE.matcher(file).matches()));
-            return files;
-        }
-    }
-
-    /** {@code sources} is null for a kernel image. */
-    Debugger(KernelRun run, DebugRequest request, @Nullable Sources sources) {
+    /** {@code built} is null for a kernel image. */
+    Debugger(KernelRun run, DebugRequest request, @Nullable BuiltSeries built) {
         this.run = run;
         this.request = request;
-        this.sources = sources;
+        this.built = built;
     }
 
     private Recorder recorder(Runner runner) {
@@ -94,21 +76,29 @@ final class Debugger {
             run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
         Runner base = request.trace() ? run.base() : null;
-        Recording recording = record(tested, Sources::patched, programs);
-        Recording ofBase = base == null ? null : record(recorder(base), Sources::base, programs);
+        Recording recording = record(tested, BuiltSeries::patched, programs);
+        Recording ofBase = base == null ? null : record(recorder(base), BuiltSeries::first, programs);
         return recording.log().isEmpty() && !request.trace()
                 ? ""
                 : String.join("\n", (failure == null ? recording : recording.upTo(failure)).lines(ofBase));
     }
 
-    private Recording record(Recorder recorder, Function<Sources, Stacks> kernel, List<Program> programs) {
+    private Recording record(Recorder recorder, Function<BuiltSeries, Build> kernel, List<Program> programs) {
         Set<Integer> functions = request.trace() ? recorder.functions(programs) : Set.of();
-        Sources tree = sources;
-        return recorder.record(
-                programs,
-                tree == null || functions.isEmpty()
-                        ? functions
-                        : Set.copyOf(tree.traced(kernel.apply(tree), functions).keySet()));
+        BuiltSeries tree = built;
+        if (tree != null && !functions.isEmpty()) {
+            functions = Set.copyOf(traced(tree, kernel.apply(tree), functions).keySet());
+        }
+        return recorder.record(programs, functions);
+    }
+
+    /** Those of some functions that a trace shows, with their files. */
+    private static Map<Integer, String> traced(BuiltSeries tree, Build kernel, Set<Integer> functions) {
+        Map<Integer, String> files = new Stacks(kernel, tree.target().setup().toolchain()).files(functions);
+        Predicate<String> shown =
+                MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
+        files.values().removeIf(file -> !tree.changedFiles().contains(file) && !shown.test(file));
+        return files;
     }
 
     /** With {@code --gdb}, stops in the last program, and returns when the user is done. */
@@ -136,17 +126,17 @@ final class Debugger {
     }
 
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
-        Sources tree = sources;
+        BuiltSeries tree = built;
         if (tree == null) {
             return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
         }
         List<Path> files = gdb.files().isEmpty()
-                ? tree.traced(tree.patched(), functions).values().stream()
+                ? traced(tree, tree.patched(), functions).values().stream()
                         .filter(file -> file.endsWith(".c"))
                         .distinct()
                         .map(Path::of)
                         .toList()
                 : gdb.files();
-        return tree.debugInfo().apply(files).gdbCommands();
+        return tree.builder().debugInfo(tree.series(), files).gdbCommands();
     }
 }

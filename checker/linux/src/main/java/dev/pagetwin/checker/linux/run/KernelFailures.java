@@ -24,7 +24,6 @@ import java.util.Locale;
  * @param unreleased whether the failures are known to come from the patch under test, so that nothing is withheld
  */
 record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, boolean unreleased) {
-
     boolean withheld(Finding finding) {
         return Redaction.withholds(finding, unreleased);
     }
@@ -52,20 +51,21 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
 
     /** Returns whether the file was written. */
     boolean write(Finding finding, Path file) {
-        return context.tryWrite(() -> {
-            if (withheld(finding)) {
-                createPrivate(Directories.parent(file));
-            }
-            Output.write(file, cex(finding, file).print());
-        });
+        return write(file, cex(finding, file).print(), withheld(finding));
     }
 
-    static void createPrivate(Path directory) {
-        try {
-            Directories.createPrivate(directory);
-        } catch (IOException e) {
-            throw new BadInput(directory + ": cannot be written, " + Output.reason(e));
-        }
+    /** The same for any text. If it is {@code withheld}, only the owner can enter its directory. */
+    boolean write(Path file, String text, boolean withheld) {
+        return context.tryWrite(() -> {
+            try {
+                if (withheld) {
+                    Directories.createPrivate(Directories.parent(file));
+                }
+            } catch (IOException e) {
+                throw new BadInput(Directories.parent(file) + ": cannot be written, " + Output.reason(e));
+            }
+            Output.write(file, text);
+        });
     }
 
     /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */

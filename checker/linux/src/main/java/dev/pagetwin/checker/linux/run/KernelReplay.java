@@ -15,6 +15,7 @@ import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,7 +104,7 @@ final class KernelReplay {
                     varied
                             ? test.withDetail("With another delay or fail-nth than the file has:\n" + test.detail())
                             : test);
-            if (test.isNewFailure() && !context.baseline().accepts(test.signature())) {
+            if (context.fails(test)) {
                 return bug.finding();
             }
         }
@@ -174,7 +175,7 @@ final class KernelReplay {
                 file.toString().equals("-")
                         ? KernelFailures.name(shrunk) + Counterexamples.ENDING
                         : String.valueOf(file.getFileName()));
-        String message = shrunk.program().calls().size() + " calls, was "
+        String message = Phrases.count(shrunk.program().calls().size(), "call") + ", was "
                 + start.program().calls().size();
         if (rules.write(shrunk, output)) {
             summary.line(Topic.SHRUNK, message);

@@ -6,7 +6,6 @@ import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.html.PatchPage;
 import dev.pagetwin.checker.linux.patch.TreeFiles;
-import dev.pagetwin.checker.linux.run.KernelResult.Note;
 import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.target.Output;
@@ -19,23 +18,45 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders a {@link KernelResult} for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
+ * All that a command on a kernel has found, for the terminal, the report file, JSON and HTML. The worst comes first. The terminal
  * may leave out whole statements, and then counts them; no statement is cut.
  *
+ * @param tests they alone decide the verdict
+ * @param compared those of the tests that are behaviour changes and do not fail; null if nothing was compared
+ * @param caveats what the verdict's line names although it does not fail the run, such as {@code 2 new warnings}
+ * @param coverage null without a series
+ * @param search null if there was none
  * @param passed what a PASS says, such as {@code no new failure}
  */
-record KernelReport(KernelResult result, String passed) {
+record KernelReport(
+        List<TestResult> tests,
+        @Nullable List<TestResult> compared,
+        List<String> caveats,
+        @Nullable CoverageReport coverage,
+        @Nullable Searched search,
+        List<Note> notes,
+        Map<String, Long> counters,
+        String passed) {
     private static final int LABEL_WIDTH = 10;
     /** The rest of 78 columns, or one longer word. */
     private static final Pattern LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
 
     private static final int NOTES_SHOWN = 5;
     private static final int CHANGES_SHOWN = 3;
+
+    /** One statement about the run. Unless it is {@code brief}, only the complete report has it. */
+    record Note(Topic topic, String text, boolean brief) {}
+
+    /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
+    record Searched(String extent, JsonObject json, Supplier<JsonObject> matrix) {}
 
     /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
     RunResult written(RunContext context, boolean verbose) {
@@ -50,18 +71,8 @@ record KernelReport(KernelResult result, String passed) {
 
     /** For {@code run}, which lists every test and keeps the rest short. */
     RunResult brief() {
-        List<Note> notes = result.notes().stream().filter(Note::brief).toList();
-        return new KernelReport(
-                        new KernelResult(
-                                result.tests(),
-                                result.changes(),
-                                result.caveats(),
-                                result.coverage(),
-                                null,
-                                notes,
-                                result.counters()),
-                        passed)
-                .listed();
+        List<Note> few = notes.stream().filter(Note::brief).toList();
+        return new KernelReport(tests, compared, caveats, coverage, null, few, counters, passed).listed();
     }
 
     /** For a command that lists every test, and writes no report file. */
@@ -71,51 +82,51 @@ record KernelReport(KernelResult result, String passed) {
     }
 
     private RunResult rendered(List<String> lines) {
-        return new RunResult(result.tests(), lines, conclusion(), json(), this::html, true);
+        return new RunResult(tests, lines, conclusion(), json(), this::html, true);
     }
 
     private Verdict verdict() {
-        return new RunResult(result.tests(), List.of()).verdict();
+        return new RunResult(tests, List.of()).verdict();
     }
 
     private String conclusion() {
         List<String> parts = new ArrayList<>(List.of(reason()));
-        CoverageReport coverage = result.coverage();
         if (verdict() == Verdict.PASS && coverage != null && !coverage.lines().isEmpty()) {
             parts.add(coverage.linesRan());
         }
         if (!changes().isEmpty()) {
             parts.add(Phrases.count(changes().size(), "behaviour change"));
-        } else if (verdict() == Verdict.PASS && result.changes() != null) {
+        } else if (verdict() == Verdict.PASS && compared != null) {
             parts.add("no behaviour change");
         }
-        parts.addAll(result.caveats());
+        parts.addAll(caveats);
         return String.join("; ", parts);
     }
 
     private String reason() {
-        List<String> titles = result.with(TestResult::isNewFailure).stream()
+        List<String> titles = tests.stream()
+                .filter(TestResult::isNewFailure)
                 .map(test -> Signature.parse(test.signature()).title())
                 .distinct()
                 .toList();
         return switch (verdict()) {
             case FAIL -> "found " + Phrases.count(titles.size(), "new failure") + ": " + Phrases.first(2, titles);
             case INCONCLUSIVE, SKIP ->
-                doubts().stream().map(TestResult::message).findFirst().orElse("no test ran");
+                doubts().map(TestResult::message).findFirst().orElse("no test ran");
             case PASS, REPRODUCED -> passed;
         };
     }
 
     private List<TestResult> changes() {
-        return Objects.requireNonNullElse(result.changes(), List.of());
+        return Objects.requireNonNullElse(compared, List.of());
     }
 
-    private List<TestResult> doubts() {
-        return result.with(test -> test.verdict() == Verdict.INCONCLUSIVE);
+    private Stream<TestResult> doubts() {
+        return tests.stream().filter(test -> test.verdict() == Verdict.INCONCLUSIVE);
     }
 
     private List<TestResult> problems() {
-        return Stream.concat(result.with(TestResult::isNewFailure).stream(), doubts().stream())
+        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), doubts())
                 .toList();
     }
 
@@ -131,7 +142,7 @@ record KernelReport(KernelResult result, String passed) {
 
     private List<String> complete() {
         List<String> lines = lines(false, changes());
-        result.counters().forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
+        counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
         return lines;
     }
 
@@ -156,7 +167,7 @@ record KernelReport(KernelResult result, String passed) {
     }
 
     private List<String> row(Topic topic, boolean brief) {
-        List<String> texts = result.notes().stream()
+        List<String> texts = notes.stream()
                 .filter(note -> note.topic() == topic && (note.brief() || !brief))
                 .map(Note::text)
                 .distinct()
@@ -188,16 +199,13 @@ record KernelReport(KernelResult result, String passed) {
     }
 
     private JsonObject json() {
-        JsonObject counters = new JsonObject();
-        result.counters().forEach((name, count) -> counters.addProperty(name, count));
         JsonObject json = Json.object("summary", Json.strings(lines(false, changes())), "counters", counters);
-        Stream.ofNullable(result.search()).forEach(search -> json.add("exploration", search.json()));
-        Stream.ofNullable(result.coverage()).forEach(coverage -> json.add("coverage", coverage.json()));
+        Stream.ofNullable(search).forEach(search -> json.add("exploration", search.json()));
+        Stream.ofNullable(coverage).forEach(coverage -> json.add("coverage", coverage.json()));
         return json;
     }
 
     private String html(String title) {
-        KernelResult.Searched search = result.search();
         return new PatchPage(
                         title,
                         problems(),
@@ -205,7 +213,7 @@ record KernelReport(KernelResult result, String passed) {
                                 .flatMap(topic -> row(topic, true).stream())
                                 .toList(),
                         changes(),
-                        Objects.requireNonNullElse(result.coverage(), CoverageReport.EMPTY),
+                        Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
                         lines(true, List.of()),
                         complete(),
                         search == null ? null : search.matrix().get())

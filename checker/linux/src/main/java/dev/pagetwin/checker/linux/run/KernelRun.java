@@ -9,7 +9,6 @@ import dev.pagetwin.checker.kernel.triage.Judge;
 import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.triage.Signature;
 import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.Baseline;
 import dev.pagetwin.checker.target.RunContext;
@@ -25,64 +24,29 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What all commands on a booted {@link KernelTarget} share. Results accumulate, so that a failure of QEMU loses none. */
-final class KernelRun {
-
+/**
+ * What all commands on a booted {@link KernelTarget} share. Results accumulate, so that a failure of QEMU loses none.
+ *
+ * @param regressions the new failures, by the name of their test
+ * @param samples programs that stand for the searches: the failing ones, and some for each path through the patch
+ */
+record KernelRun(
+        KernelTarget target,
+        RunContext context,
+        KernelSummary summary,
+        Runner runner,
+        @Nullable Runner base,
+        Capabilities features,
+        List<Signature> baseline,
+        Judge judge,
+        List<Bug> reported,
+        Map<String, Finding> regressions,
+        List<Program> samples) {
     /** The name of the test that fails if the kernel crashes with no program running. */
     static final String BOOT = "boot";
 
-    /**
-     * The outcome of a command.
-     *
-     * @param kernel null if it did not boot
-     * @param coverage the instructions that ran in boots, probes, replays and the search
-     * @param regressions the new failures, by the name of their test
-     * @param samples programs that stand for the searches: the failing ones, and some for each path through the patch
-     */
-    record Done(
-            @Nullable Capabilities kernel, BitSet coverage, Map<String, Finding> regressions, List<Program> samples) {}
-
-    private final KernelTarget target;
-    private final RunContext context;
-    private final Runner runner;
-    private final @Nullable Runner base;
-    private final Capabilities kernel;
-    private final List<Signature> baseline;
-    private final KernelSummary summary;
-    private final KernelFailures failures;
-    private final Judge judge;
-    private final Map<String, Finding> regressions = new LinkedHashMap<>();
-    private final List<Bug> reported = new ArrayList<>();
-    private final List<Program> samples = new ArrayList<>();
-
-    private KernelRun(
-            KernelTarget target,
-            RunContext context,
-            Runner runner,
-            @Nullable Runner base,
-            Capabilities kernel,
-            KernelSummary summary) {
-        this.target = target;
-        this.context = context;
-        this.runner = runner;
-        this.base = base;
-        this.kernel = kernel;
-        this.baseline = baseline(target, context, summary);
-        this.summary = summary;
-        this.failures = new KernelFailures(target, kernel, context, false);
-        this.judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
-    }
-
-    /** Boots and probes a kernel that has no base, and runs the command if the kernel can be tested. */
-    static Done run(KernelTarget target, RunContext context, KernelSummary summary, Consumer<KernelRun> command) {
-        try (VmPool vms = new VmPool(target.vm());
-                Runner runner = new Runner(vms)) {
-            return run(target, runner, null, context, summary, command);
-        }
-    }
-
-    /** The same on the caller's runners of the target's kernel and of its base. */
-    static Done run(
+    /** Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails. */
+    static @Nullable KernelRun run(
             KernelTarget target,
             Runner runner,
             @Nullable Runner base,
@@ -91,7 +55,6 @@ final class KernelRun {
             Consumer<KernelRun> command) {
         RunContext context = OverallProgress.in(given);
         KernelRun run = null;
-        Capabilities kernel = null;
         try {
             context.progress().at("booting", 0, 0);
             target.vm().refusedSettings(runner.vm()).forEach((setting, error) -> {
@@ -104,16 +67,28 @@ final class KernelRun {
             if (slow != null) {
                 summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
             }
-            kernel = Probe.features(runner);
+            Capabilities kernel = Probe.features(runner);
+            List<Signature> baseline = baseline(target, context, summary);
+            Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
+            run = new KernelRun(
+                    target,
+                    context,
+                    summary,
+                    runner,
+                    base,
+                    kernel,
+                    baseline,
+                    judge,
+                    new ArrayList<>(),
+                    new LinkedHashMap<>(),
+                    new ArrayList<>());
             if (summary.testable(kernel)) {
                 summary.unmonitored(target.vm());
-
-                run = new KernelRun(target, context, runner, base, kernel, summary);
                 command.accept(run);
                 summary.known(run.reported);
             }
         } catch (GuestException e) {
-            summary.add(guestError(String.valueOf(e.getMessage()), context));
+            summary.add(guestError("guest", e, context));
         } catch (Runner.Crash crash) {
             summary.add(TestResult.of(BOOT, Verdict.FAIL, crash.failure().text())
                     .withSignature("boot: " + crash.failure().title())
@@ -121,16 +96,13 @@ final class KernelRun {
             // A baseline may accept the crash, but that must not make the run pass.
             summary.add(TestResult.of("run", Verdict.INCONCLUSIVE, "the kernel crashed with no program running"));
         }
-        return new Done(
-                kernel,
-                runner.coverage(),
-                run == null ? Map.of() : run.regressions,
-                run == null ? List.of() : run.samples);
+        return run;
     }
 
     /** Ctrl-C in a terminal also ends QEMU. */
-    private static TestResult guestError(String message, RunContext context) {
-        return TestResult.of("guest", Verdict.INCONCLUSIVE, context.stop().requested() ? "interrupted" : message);
+    static TestResult guestError(String test, GuestException e, RunContext context) {
+        String message = context.stop().requested() ? "interrupted" : String.valueOf(e.getMessage());
+        return TestResult.of(test, Verdict.INCONCLUSIVE, message);
     }
 
     private static List<Signature> baseline(KernelTarget target, RunContext context, KernelSummary summary) {
@@ -161,37 +133,8 @@ final class KernelRun {
                 && baseline.stream().anyMatch(known -> known.toString().equals(title));
     }
 
-    KernelTarget target() {
-        return target;
-    }
-
-    RunContext context() {
-        return context;
-    }
-
-    KernelSummary summary() {
-        return summary;
-    }
-
-    Capabilities features() {
-        return kernel;
-    }
-
-    Runner runner() {
-        return runner;
-    }
-
-    @Nullable
-    Runner base() {
-        return base;
-    }
-
-    Judge judge() {
-        return judge;
-    }
-
     KernelFailures failures() {
-        return failures;
+        return new KernelFailures(target, features, context, false);
     }
 
     /** The work of the judge so far; see {@link Runner#cost}. */
@@ -199,19 +142,14 @@ final class KernelRun {
         return runner.cost() + (base == null ? 0 : base.cost());
     }
 
-    /** Adds to {@link Done#samples}. */
-    void sample(Program program) {
-        samples.add(program);
-    }
-
     /** Reports a bug that a strategy has found, and writes its counterexample. */
     void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
-            TestResult test = failures.found(bug);
+            TestResult test = failures().found(bug);
             // Even the strategy says something about the trigger of a security bug.
             add(
                     bug,
-                    failures.of(bug).withheld(bug.finding())
+                    failures().of(bug).withheld(bug.finding())
                             ? test
                             : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
@@ -228,7 +166,7 @@ final class KernelRun {
     void add(Bug bug, TestResult test) {
         summary.add(test);
         reported.add(bug);
-        if (failures.of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
+        if (failures().of(bug).unreleased() && !context.baseline().accepts(test.signature())) {
             regressions.put(test.name(), bug.finding());
             samples.add(0, bug.finding().program());
         }
@@ -250,7 +188,7 @@ final class KernelRun {
                 || ofBase.repeatedOn(runner) != null) {
             return Stream.empty();
         }
-        Judge reversed = new Judge(unpatched, kernel, runner, new BitSet(), baseline, context.stop());
+        Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
         return reversed.judge(ofBase, true) instanceof Judgement.New gone ? Stream.of(gone.finding()) : Stream.empty();
     }
 }

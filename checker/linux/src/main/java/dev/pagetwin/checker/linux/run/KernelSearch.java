@@ -51,22 +51,17 @@ final class KernelSearch {
     /**
      * What the check of a patch needs beyond that of a kernel.
      *
-     * @param cache a directory for the index of the base
-     * @param index the budget of that index
-     * @param seed that of that index, which the base decides
+     * @param index the budget of the index of the base
      * @param features those of the base, given those of the tested kernel
      * @param incomplete whether changed lines that did not run are worth a longer search
-     * @param files those that the patch changes
      * @param leads transitions to make before those of the index
      */
     record Tree(
-            Path cache,
+            BuiltSeries kernels,
             Budget index,
-            long seed,
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
-            List<String> files,
             List<State> leads) {}
 
     /** That of the search that {@code --resume} goes on with. */
@@ -139,40 +134,26 @@ final class KernelSearch {
         List<BreadthFirst.Mechanism> mechanisms = chosen.contains(Name.BREADTH_FIRST)
                 ? BreadthFirst.Mechanism.CHECK
                 : List.of(BreadthFirst.Mechanism.SEED);
-        Map<Name, Strategy> strategies = new EnumMap<>(Map.of(
-                Name.BREADTH_FIRST,
-                BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms),
-                Name.REPLAY,
-                new Replay(
-                                inputs,
-                                index == null || !chosen.contains(Name.BREADTH_FIRST)
-                                        ? Set.of()
-                                        : index.redundant(changed),
-                                dice.split())
-                        .with(Promise.ALL),
-                Name.FAULT_INJECTION,
-                new FaultInjection(corpus, seeds, dice.split()),
-                Name.RACES,
-                new Races(corpus, dice.split()),
-                Name.RANDOM,
-                new RandomPrograms(corpus, starts, dice.split()),
-                Name.SLOW_PATHS,
-                new SlowPaths(corpus, tree == null ? List.of() : tree.files, chosen.size() < Name.values().length)));
+        Set<String> redundant =
+                index == null || !chosen.contains(Name.BREADTH_FIRST) ? Set.of() : index.redundant(changed);
+        List<String> files = tree == null ? List.of() : tree.kernels.changedFiles();
+        Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
+        strategies.put(Name.BREADTH_FIRST, BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms));
+        strategies.put(Name.REPLAY, new Replay(inputs, redundant, dice.split()).with(Promise.ALL));
+        strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, seeds, dice.split()));
+        strategies.put(Name.RACES, new Races(corpus, dice.split()));
+        strategies.put(Name.RANDOM, new RandomPrograms(corpus, starts, dice.split()));
+        strategies.put(Name.SLOW_PATHS, new SlowPaths(corpus, files, chosen.size() < Name.values().length));
         // These need calls that are known to reach the patch.
         boolean needsCalls =
                 Stream.of(Name.RACES, Name.FAULT_INJECTION, Name.SLOW_PATHS).anyMatch(chosen::contains);
         strategies.keySet().removeIf(name -> !chosen.contains(name) && !(needsCalls && name == Name.BREADTH_FIRST));
-        Stream.of(Name.values())
-                .filter(name -> !chosen.contains(name))
-                .forEach(name -> run.summary()
-                        .line(
-                                Topic.SKIPPED,
-                                name + ", because of --strategy"
-                                        + (strategies.containsKey(name)
-                                                ? "; it only finds calls for the others"
-                                                : "")));
-        if (chosen.size() < Name.values().length) {
-            run.summary().caveat("only some strategies ran");
+        for (Name name : Name.values()) {
+            if (!chosen.contains(name)) {
+                String helps = strategies.containsKey(name) ? "; it only finds calls for the others" : "";
+                run.summary().line(Topic.SKIPPED, name + ", because of --strategy" + helps);
+                run.summary().caveat("only some strategies ran");
+            }
         }
         Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
         Stream.ofNullable(index).forEach(known -> known.failures().forEach(triage::failsOnBase));
@@ -229,7 +210,7 @@ final class KernelSearch {
         run.runner().coverage().or(corpus.total().coverage());
         corpus.entries().stream()
                 .filter(entry -> entry.transition().ranPatch() && entry.rank() <= 2)
-                .forEach(entry -> run.sample(entry.transition().program()));
+                .forEach(entry -> run.samples().add(entry.transition().program()));
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
 
         new SearchReport(corpus, scheduler.rows(), starts, depth, comparison, triage).addTo(run, policy);
@@ -245,7 +226,7 @@ final class KernelSearch {
         }
         Capabilities features = tree.features.apply(run.features());
         Campaign ofBase = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
-        Store store = new Store(tree.cache, ofBase, run.summary()::problem);
+        Store store = new Store(tree.kernels.first().directory(), ofBase, run.summary()::problem);
         String name = "index-"
                 + Digest.of(
                         tree.index.toString(),
@@ -260,22 +241,18 @@ final class KernelSearch {
         try (VmPool vms = new VmPool(ofBase.vm())) {
             Index.Builder builder = new Index.Builder(base.functions(), context.progress(), context.stop());
             Corpus all = new Corpus(new Kernels(features, Patch.NONE, vms, null), true);
-            Dice dice = new Dice(tree.seed);
+            Dice dice = new Dice(tree.kernels.seed());
             List<StartState> starts = all.valid().covering(dice.split());
             run.releaseVms();
             OverallProgress.stage(context, 0.7);
-            new Scheduler(
-                            all,
-                            Map.of(
-                                    Name.BREADTH_FIRST,
-                                    BreadthFirst.sampling(
-                                            all, starts, List.of(), dice.split(), BreadthFirst.Mechanism.INDEX),
-                                    Name.REPLAY,
-                                    new Replay(inputs, Set.of(), dice.split()),
-                                    Name.FAULT_INJECTION,
-                                    new FaultInjection(all, List.of(), dice.split()),
-                                    Name.RANDOM,
-                                    new RandomPrograms(all, starts, dice.split())))
+            Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
+            strategies.put(
+                    Name.BREADTH_FIRST,
+                    BreadthFirst.sampling(all, starts, List.of(), dice.split(), BreadthFirst.Mechanism.INDEX));
+            strategies.put(Name.REPLAY, new Replay(inputs, Set.of(), dice.split()));
+            strategies.put(Name.FAULT_INJECTION, new FaultInjection(all, List.of(), dice.split()));
+            strategies.put(Name.RANDOM, new RandomPrograms(all, starts, dice.split()));
+            new Scheduler(all, strategies)
                     .run(target.search().engine(ofBase, all.kernels(), context), tree.index, builder);
             index = builder.build(starts);
             if (!context.stop().requested()) {

@@ -15,9 +15,12 @@ import dev.pagetwin.checker.kernel.triage.Judgement;
 import dev.pagetwin.checker.kernel.vm.Layout;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
-import dev.pagetwin.checker.linux.run.KernelResult.Note;
+import dev.pagetwin.checker.linux.run.KernelReport.Note;
 import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
@@ -43,7 +46,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Collects the results of a run on a kernel, and says what was tested and what was not. */
 final class KernelSummary {
-
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     private final List<String> caveats = new ArrayList<>();
@@ -54,7 +56,7 @@ final class KernelSummary {
     private Set<String> changed = new HashSet<>();
 
     private @Nullable List<TestResult> changes;
-    private KernelResult.@Nullable Searched searched;
+    private KernelReport.@Nullable Searched searched;
     private @Nullable CoverageReport coverage;
     private int unreplayed;
 
@@ -102,7 +104,13 @@ final class KernelSummary {
         RunResult judged = context.baseline().apply(new RunResult(results, List.of()));
         List<TestResult> all = (context.stop().requested() ? judged.interrupted() : judged).tests();
         return new KernelReport(
-                new KernelResult(all, changes, caveats, coverage, searched, notes, searches.group("")),
+                all,
+                changes,
+                caveats,
+                coverage,
+                searched,
+                notes,
+                searches.group(""),
                 passed.isEmpty() ? "no new failure in " + extent(all) : passed);
     }
 
@@ -139,24 +147,20 @@ final class KernelSummary {
                 checks.size() + " TLB and tag rules"
                         + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
         for (MmuRule rule : MmuRule.values()) {
-            counts(Topic.MONITORS, "%,d times %s", checks.getOrDefault(rule.title(), 0L), rule.title());
+            times(Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());
         }
-        searches.group(Statistics.EXEMPTION)
-                .forEach((name, count) -> counts(Topic.EXEMPTED, "%,d times %s", count, name));
-        PageTables.CHECKED.forEach(
-                name -> counts(Topic.MONITORS, "%,d times %s", invariants.getOrDefault(name, 0L), name));
+        searches.group(Statistics.EXEMPTION).forEach((name, count) -> times(Topic.EXEMPTED, count, name));
+        PageTables.CHECKED.forEach(name -> times(Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
         if (searches.get(Statistics.STATES) > 0) {
-            counts(
-                    Topic.STATES,
-                    "%,d read; left out: %,d not at rest, and those with two CPUs",
-                    searches.get(Statistics.STATES),
-                    searches.get(Statistics.BUSY_STATES));
+            String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
+            long busy = searches.get(Statistics.BUSY_STATES);
+            detail(Topic.STATES, String.format(Locale.ROOT, format, searches.get(Statistics.STATES), busy));
             new TreeSet<>(StateChecks.CHECKED.keySet())
-                    .forEach(name -> counts(Topic.STATES, "%,d times %s", invariants.getOrDefault(name, 0L), name));
+                    .forEach(name -> times(Topic.STATES, invariants.getOrDefault(name, 0L), name));
         }
     }
 
-    void searched(KernelResult.Searched search, Statistics counts) {
+    void searched(KernelReport.Searched search, Statistics counts) {
         searched = search;
         searches.add(counts);
     }
@@ -202,8 +206,8 @@ final class KernelSummary {
         notes.add(new Note(topic, text, false));
     }
 
-    private void counts(Topic topic, String format, Object... values) {
-        detail(topic, String.format(Locale.ROOT, format, values));
+    private void times(Topic topic, long count, String name) {
+        detail(topic, Phrases.count(count, "time") + " " + name);
     }
 
     /** The text starts with a path. */
@@ -229,19 +233,17 @@ final class KernelSummary {
         } else if (vm.layout().equals(Layout.NONE)) {
             detail(Topic.SKIPPED, "the invariants of pages and swap slots: they need --linux");
         } else {
-            Stream.of(Layout.Part.values())
+            List<Layout.Part> unread = Stream.of(Layout.Part.values())
                     .filter(part -> !vm.layout().missing(part).isEmpty())
-                    .limit(1)
-                    .forEach(first -> line(
-                            Topic.SKIPPED,
-                            "the invariants of "
-                                    + Stream.of(Layout.Part.values())
-                                            .skip(first.ordinal())
-                                            .map(part -> part.name()
-                                                    .toLowerCase(Locale.ROOT)
-                                                    .replace('_', ' '))
-                                            .collect(Collectors.joining(" and "))
-                                    + ": found no " + vm.layout().missing(first).get(0) + " in this kernel"));
+                    .toList();
+            if (!unread.isEmpty()) {
+                String parts = unread.stream()
+                        .map(Output::lower)
+                        .collect(Collectors.joining(" and "))
+                        .replace('_', ' ');
+                String name = vm.layout().missing(unread.get(0)).get(0);
+                line(Topic.SKIPPED, "the invariants of " + parts + ": found no " + name + " in this kernel");
+            }
         }
     }
 
@@ -295,14 +297,24 @@ final class KernelSummary {
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
-    /** With {@code gaps}, the default summary too lists the built lines that never ran. */
-    void covered(CoverageReport report, boolean gaps) {
-        line(Topic.COVERAGE, report.summary());
+    /** Describes the coverage of a series, and returns the results with the gate's. */
+    List<TestResult> covered(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+        // An interrupted run has not got to all code, so it cannot say what never runs.
+        boolean interrupted = stop.requested();
+        CoverageReport report =
+                interrupted ? new CoverageReport(measured.hunks(), List.of(), measured.knobs()) : measured;
+        TestResult judged = gate.judge(report);
+        // A failure ends the search early, and a shortfall is explained below the summary.
+        boolean gaps = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
+        line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
         report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), gaps)));
         report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
         report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
         report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
+        return interrupted
+                ? results
+                : Stream.concat(results.stream(), Stream.of(judged)).toList();
     }
 
     /** Says what cannot be tested on this kernel. */
@@ -313,10 +325,6 @@ final class KernelSummary {
         }
         kernel.missing()
                 .forEach((feature, reason) -> skips.add(TestResult.of(feature.text(), Verdict.SKIP, reason.text())));
-        skipped(skips);
-    }
-
-    private void skipped(List<TestResult> skips) {
         tests.addAll(skips);
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), any -> new ArrayList<>())

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.kernel.oracle.Runner;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.vm.VmConfig;
+import dev.pagetwin.checker.kernel.vm.VmPool;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import java.nio.file.Files;
@@ -30,7 +32,6 @@ public record KernelTarget(
         boolean verbose,
         boolean failFast)
         implements WholeKernel {
-
     /** The committed baseline of a release's series, if there is one. */
     public static List<Path> knownIn(String release) {
         Path file = Counterexamples.directory().resolve(release.replaceFirst("^(\\d+\\.\\d+).*", "known/$1.txt"));
@@ -77,7 +78,10 @@ public record KernelTarget(
 
     private KernelReport run(RunContext context, Consumer<KernelRun> command, String passed) {
         KernelSummary summary = new KernelSummary();
-        KernelRun.run(this, context, summary, command);
+        try (VmPool vms = new VmPool(vm);
+                Runner runner = new Runner(vms)) {
+            KernelRun.run(this, runner, null, context, summary, command);
+        }
         return summary.report(summary.tests(), context, passed);
     }
 }

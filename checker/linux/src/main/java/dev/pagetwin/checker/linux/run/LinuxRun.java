@@ -29,7 +29,6 @@ import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.linux.repro.Reproducers;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
@@ -37,7 +36,6 @@ import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
-import dev.pagetwin.checker.text.Phrases;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,8 +49,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -61,31 +57,18 @@ final class LinuxRun implements AutoCloseable {
     /** In steps. A shorter search would not reach every strategy. */
     private static final long MIN_STEPS = 4_000;
 
-    private final LinuxTarget target;
+    private final BuiltSeries kernels;
     private final LinuxTarget.Request request;
+    private final Series series;
     private final RunContext context;
     private final SearchSettings search;
-
-    /** The user's, or else one that the base decides. */
-    private final long seed;
-
-    /** That of the first search, so that the further ones share its index. */
-    private final Budget indexBudget;
-
     private final KernelSummary summary;
     private final CoverageGate gate;
-    private final Series series;
-    private final UserTests tests;
-    private final LinuxKernels kernels;
-    private final boolean ownsKernels;
-    private final @Nullable Build baseBuild;
-    private final Build patched;
-    private final Stacks stacks;
 
     /** None, except in a further search. */
     private final KnobValues values;
 
-    private final Findings all;
+    private final Shared all;
 
     /** They stay booted for the whole command. */
     private final Map<Runner, VmPool> runners = new HashMap<>();
@@ -97,11 +80,25 @@ final class LinuxRun implements AutoCloseable {
     private @Nullable Capabilities baseFeatures;
 
     /** A base kernel that boots. */
-    private record Base(Build build, VmConfig vm, Runner runner, PatchCoverage reversed) {}
+    private record Base(VmConfig vm, Runner runner, PatchCoverage reversed) {}
 
-    /** What the searches have found and run so far. The {@code leads} have run deleted lines, on the base alone. */
-    private record Findings(
-            List<TestResult> tests, BitSet ran, BitSet ranOnBase, List<Program> samples, List<State> leads) {}
+    /** What the searches of one command share, and have found and run so far. */
+    private static final class Shared {
+        /** That of the first search, so that the further ones use its index. */
+        final Budget indexBudget;
+
+        final List<TestResult> tests = new ArrayList<>();
+        final BitSet ran = new BitSet();
+        final BitSet ranOnBase = new BitSet();
+        final List<Program> samples = new ArrayList<>();
+
+        /** These have run deleted lines, on the base alone. */
+        final List<State> leads = new ArrayList<>();
+
+        Shared(Budget indexBudget) {
+            this.indexBudget = indexBudget;
+        }
+    }
 
     /** What a command does for changed lines that its own programs have not run. */
     private enum Mode {
@@ -112,92 +109,58 @@ final class LinuxRun implements AutoCloseable {
         REPLAY
     }
 
-    /** Applies and builds the series, so that bad input is reported before anything boots. With {@code selftests}, those of the series join the tests. */
-    LinuxRun(LinuxTarget target, UserTests named, boolean selftests, RunContext given) {
-        this.target = target;
-        this.request = target.request();
-        summary = new KernelSummary();
-        values = KnobValues.NONE;
-        all = new Findings(new ArrayList<>(), new BitSet(), new BitSet(), new ArrayList<>(), new ArrayList<>());
-        gate = new CoverageGate(request.failUnder());
-        series = SeriesReader.read(request.tree(), request.patch(), System.in);
-        kernels = new LinuxKernels(target, series, given);
-        int patches = series.patches().size();
-        summary.line(
-                Topic.SERIES,
-                patches == 0
-                        ? "none: testing the tree itself"
-                        : series.description() + ", " + patches + (patches == 1 ? " patch" : " patches"));
-        series.notes().forEach(note -> summary.line(Topic.SERIES, note));
-        if (patches == 0 && request.noFunctionalChange()) {
-            throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
-        }
-        tests = Selftests.compile(named, selftests, target, series, given, summary);
-        ownsKernels = true;
-        BuiltSeries built = kernels.buildSeries(given, summary);
-        Build base = built.base();
-        baseBuild = base;
-        patched = built.patched();
-        seed = target.search().seeded() ? given.seed() : LinuxKernels.seed(base == null ? patched : base);
-        // Only a long campaign is to differ from the last one.
-        boolean repeats = given.budget().time() == null && target.search().resume() == null;
-        context = repeats ? given.withSeed(seed) : given;
-        search = target.search();
-        indexBudget = KernelSearch.budget(given, Budget.FOR_PATCH).forIndex();
-        stacks = new Stacks(patched, target.setup().toolchain());
-        summary.detail(
-                Topic.BUILD,
-                Phrases.count(patched.compiled() + (base == null ? 0 : base.compiled()), "file") + " compiled");
-        Path config = request.config();
-        summary.line(
-                Topic.CONFIG,
-                (config == null ? "default" : config.toString())
-                        + (request.debug() ? ", debug" : "")
-                        + patched.notes().stream().map(note -> "; " + note).collect(Collectors.joining()));
+    private LinuxRun(
+            BuiltSeries kernels,
+            RunContext context,
+            SearchSettings search,
+            KernelSummary summary,
+            KnobValues values,
+            Shared all) {
+        this.kernels = kernels;
+        this.request = kernels.target().request();
+        this.series = kernels.series();
+        this.context = context;
+        this.search = search;
+        this.summary = summary;
+        this.gate = new CoverageGate(request.failUnder());
+        this.values = values;
+        this.all = all;
     }
 
-    /** A further search on the kernels of the first, with a summary of its own. */
-    private LinuxRun(LinuxRun first, KnobValues values, @Nullable Long steps) {
-        this.values = values;
-        target = first.target;
-        request = first.request;
-        seed = first.seed;
-        indexBudget = first.indexBudget;
-        gate = first.gate;
-        series = first.series;
-        tests = first.tests;
-        kernels = first.kernels;
-        ownsKernels = false;
-        baseBuild = first.baseBuild;
-        patched = first.patched;
-        stacks = first.stacks;
-        summary = first.summary.further();
-        all = first.all;
-        RunContext given = first.context;
-        context = new RunContext(
-                new dev.pagetwin.checker.target.Budget(null, steps),
-                seed,
-                given.threads(),
-                given.out(),
-                OverallProgress.further(
-                        given, values.equals(KnobValues.NONE) ? "for deleted lines" : "with other knob values"),
-                given.stop(),
-                values.in(given.baseline()),
-                given.errors());
-        search = new SearchSettings(
-                first.search.cache(),
-                first.search.mirror(),
-                true,
-                first.search.strategies(),
-                null,
-                first.search.cluster());
+    static LinuxRun of(BuiltSeries kernels, RunContext given, KernelSummary summary) {
+        SearchSettings search = kernels.target().search();
+        // Only a long campaign is to differ from the last one.
+        boolean repeats = given.budget().time() == null && search.resume() == null;
+        RunContext context = repeats && !search.seeded() ? given.withSeed(kernels.seed()) : given;
+        Shared all = new Shared(KernelSearch.budget(given, Budget.FOR_PATCH).forIndex());
+        return new LinuxRun(kernels, context, search, summary, KnobValues.NONE, all);
+    }
+
+    /** A further search on the same kernels, with a summary of its own. It has the {@code whole} budget once more, or a quarter. */
+    private LinuxRun further(KnobValues other, boolean whole) {
+        Long steps = context.budget().steps();
+        long first = steps == null ? Budget.FOR_PATCH.steps() : steps;
+        Long quarter = Math.max(Math.min(first, MIN_STEPS), first / 4);
+        String name = other.equals(KnobValues.NONE) ? "for deleted lines" : "with other knob values";
+        RunContext next = new RunContext(
+                new dev.pagetwin.checker.target.Budget(null, whole ? steps : quarter),
+                search.seeded() ? context.seed() : kernels.seed(),
+                context.threads(),
+                context.out(),
+                OverallProgress.further(context, name),
+                context.stop(),
+                other.in(context.baseline()),
+                context.errors());
+        SearchSettings unsaved =
+                new SearchSettings(search.cache(), search.mirror(), true, search.strategies(), null, search.cluster());
+        return new LinuxRun(kernels, next, unsaved, summary.further(), other, all);
     }
 
     private VmConfig vm(Build build) {
         return values.in(kernels.vm(build));
     }
 
-    KernelReport run() {
+    KernelReport run(UserTests tests) {
         if (series.patches().isEmpty()) {
             return alone(run -> tests.run(run, built(null), 1), UserTests.PASSED);
         }
@@ -210,14 +173,14 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private UserTests.Built built(@Nullable PatchCoverage coverage) {
-        return new UserTests.Built(
-                stacks, coverage, request.noFunctionalChange(), kernels.sources(stacks, baseBuild), all.ranOnBase());
+        return new UserTests.Built(kernels, coverage, all.ranOnBase);
     }
 
-    KernelReport check() {
+    KernelReport check(UserTests tests) {
         if (series.patches().isEmpty()) {
-            return alone(run ->
-                    tests.before(run, built(null), () -> new KernelSearch(run).check(tree(null, ran -> false))));
+            return alone(
+                    run -> tests.before(run, built(null), () -> new KernelSearch(run).check(tree(null, ran -> false))),
+                    "");
         }
         PatchCoverage coverage = coverage();
         CoverageReport unrun = coverage.lines(new BitSet());
@@ -227,9 +190,9 @@ final class LinuxRun implements AutoCloseable {
                         && coverage.changedCode().isEmpty()
                         && gate.judge(unrun).verdict() != Verdict.PASS) {
             if (!tests.isEmpty()) {
-                return run();
+                return run(tests);
             }
-            summary.line(Topic.KERNEL, "Linux " + LinuxKernels.release(patched) + ", not booted");
+            summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
             return covered(List.of(), unrun, "no code changed; the series builds, and no search was needed");
         }
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
@@ -246,31 +209,13 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private KernelSearch.Tree tree(@Nullable Base base, Predicate<BitSet> incomplete) {
-        return tree(
-                base == null ? patched : base.build(), tested -> baseFeatures(base, tested), policy(base), incomplete);
-    }
-
-    private KernelSearch.Tree tree(
-            Build base,
-            UnaryOperator<Capabilities> features,
-            SearchReport.Policy policy,
-            Predicate<BitSet> incomplete) {
-        List<String> files =
-                series.changes().stream().map(Series.FileChange::path).toList();
         return new KernelSearch.Tree(
-                base.directory(),
-                indexBudget,
-                LinuxKernels.seed(base),
-                features,
-                policy,
-                incomplete,
-                files,
-                List.copyOf(all.leads()));
+                kernels, all.indexBudget, tested -> baseFeatures(base, tested), policy(base), incomplete, all.leads);
     }
 
     KernelReport explore(ExploreRequest how) {
         if (series.patches().isEmpty()) {
-            return alone(run -> new KernelSearch(run).explore(how, policy(null)));
+            return alone(run -> new KernelSearch(run).explore(how, policy(null)), "");
         }
         PatchCoverage coverage = coverage();
         Runner tested = tested(coverage);
@@ -285,51 +230,30 @@ final class LinuxRun implements AutoCloseable {
         return new SearchReport.Policy(request.noFunctionalChange() && values.equals(KnobValues.NONE), this::culprit);
     }
 
-    private String culprit(Change change) {
-        return PatchVerdict.firstFailing(series.patches(), patch -> {
-                    try {
-                        String value = Change.valueOn(vm(kernels.build(patch.after())), change.counterexample());
-                        return change.difference().was().equals(value) ? Verdict.PASS : Verdict.FAIL;
-                    } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
-                        return Verdict.SKIP;
-                    }
-                })
-                .text();
-    }
-
     KernelReport replay(List<KernelInput> inputs, DebugRequest debug) {
+        Consumer<KernelRun> command = run ->
+                new KernelReplay(run).replay(inputs, request.noFunctionalChange(), new Debugger(run, debug, kernels));
         if (series.patches().isEmpty()) {
-            return alone(run -> new KernelReplay(run).replay(inputs, false, debugger(run, debug)));
+            return alone(command, "");
         }
         PatchCoverage coverage = coverage();
-        return compare(
-                Mode.REPLAY,
-                tested(coverage),
-                bootBase(),
-                coverage,
-                run -> new KernelReplay(run).replay(inputs, request.noFunctionalChange(), debugger(run, debug)));
+        return compare(Mode.REPLAY, tested(coverage), bootBase(), coverage, command);
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
-        Base base = bootBase();
-        KernelTarget kernel = kernel(vm(patched), base);
-        KernelRun.run(
-                kernel,
-                runner(kernel.vm()),
-                base == null ? null : base.runner(),
-                context,
-                summary,
-                run -> new KernelReplay(run).shrink(input, file));
+        VmConfig vm = vm(kernels.patched());
+        runOn(vm, runner(vm), bootBase(), run -> new KernelReplay(run).shrink(input, file));
         return summary.report(summary.tests(), context, KernelReplay.SHRUNK);
-    }
-
-    private Debugger debugger(KernelRun run, DebugRequest debug) {
-        return new Debugger(run, debug, kernels.sources(stacks, baseBuild));
     }
 
     private PatchCoverage coverage() {
         context.progress().at("reading line numbers", 0, 0);
-        return PatchCoverage.of(request.tree(), series, patched, target.setup().toolchain(), settings());
+        return PatchCoverage.of(
+                request.tree(),
+                series,
+                kernels.patched(),
+                kernels.target().setup().toolchain(),
+                settings());
     }
 
     private List<String> settings() {
@@ -340,7 +264,8 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private Runner tested(PatchCoverage coverage) {
-        return runner(vm(patched).withChangedCode(union(coverage.changedCode(), coverage.branches(stacks))));
+        return runner(vm(kernels.patched())
+                .withChangedCode(union(coverage.changedCode(), coverage.branches(kernels.stacks()))));
     }
 
     /** Until the search starts only this thread has work, so a second one boots the VMs that both will need. */
@@ -362,11 +287,11 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private @Nullable Base bootBase() {
-        Build build = baseBuild;
+        Build build = kernels.base();
         if (build == null) {
             return null;
         }
-        Toolchain tools = target.setup().toolchain();
+        Toolchain tools = kernels.target().setup().toolchain();
         PatchCoverage reversed = PatchCoverage.of(request.tree(), series.reversed(), build, tools, settings());
         BitSet oldCode = reversed.added();
         oldCode.or(reversed.branches(new Stacks(build, tools)));
@@ -382,10 +307,7 @@ final class LinuxRun implements AutoCloseable {
                     .toList();
             // A failure must come from the same VM in every runner.
             return new Base(
-                    build,
-                    vm.withSettings(taken),
-                    refused.isEmpty() ? runner : runner(vm.withSettings(taken)),
-                    reversed);
+                    vm.withSettings(taken), refused.isEmpty() ? runner : runner(vm.withSettings(taken)), reversed);
         } catch (GuestException | Runner.Crash e) {
             summary.line(Topic.BASE, "does not boot: " + e.getMessage());
             return null;
@@ -403,9 +325,6 @@ final class LinuxRun implements AutoCloseable {
     public void close() {
         runners.keySet().forEach(Runner::close);
         runners.values().forEach(VmPool::close);
-        if (ownsKernels) {
-            kernels.close();
-        }
     }
 
     private List<TestResult> lostFeatures(@Nullable Base base, Capabilities patched) {
@@ -435,46 +354,45 @@ final class LinuxRun implements AutoCloseable {
         }
     }
 
-    private KernelTarget kernel(VmConfig vm, @Nullable Base base) {
+    /** Null if the kernel did not boot. */
+    private @Nullable KernelRun runOn(VmConfig vm, Runner runner, @Nullable Base base, Consumer<KernelRun> command) {
         List<Path> known = series.patches().isEmpty()
-                ? KernelTarget.knownIn(LinuxKernels.release(patched))
+                ? KernelTarget.knownIn(kernels.patched().release())
                 : Directories.files(Counterexamples.directory().resolve("known"));
-        return new KernelTarget(
+        KernelTarget kernel = new KernelTarget(
                 vm,
                 base == null ? null : base.vm(),
                 values.options(request.words(), request.append()),
                 known,
                 search,
-                target.regressions(),
+                kernels.target().regressions(),
                 request.verbose(),
                 request.failFast());
-    }
-
-    private KernelReport alone(Consumer<KernelRun> command) {
-        return alone(command, "");
+        return KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
     }
 
     private KernelReport alone(Consumer<KernelRun> command, String passed) {
         writeLcov(CoverageReport.EMPTY);
-        KernelRun.run(kernel(vm(patched), null), context, summary, command);
+        VmConfig vm = vm(kernels.patched());
+        runOn(vm, runner(vm), null, command);
         return summary.report(summary.tests().stream().map(this::withLines).toList(), context, passed);
     }
 
     private KernelReport compare(
             Mode mode, Runner runner, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
 
-        KnobSurvey survey =
-                new KnobSurvey(some -> some.in(vm(patched)), request.settings().size());
+        KnobSurvey survey = new KnobSurvey(
+                some -> some.in(vm(kernels.patched())), request.settings().size());
         TestResult handlers = null;
         if (base != null && !coverage.knobs().isEmpty()) {
             context.progress().at("reading and writing the new knobs", 0, 0);
             handlers = withLines(survey.run(coverage.knobs(), runner, base.runner()));
-            all.ran().or(survey.ran());
+            all.ran.or(survey.ran());
         }
-        all.tests().addAll(test(runner, base, coverage, command));
+        all.tests.addAll(test(runner, base, coverage, command));
         // A kernel that does not boot has failed the survey too.
         if (base != null && handlers != null && goesOn()) {
-            all.tests().add(handlers);
+            all.tests.add(handlers);
             searchWithKnobs(mode, survey, runner.image().changedCode(), base, coverage);
         } else {
             coverage.knobs()
@@ -483,21 +401,18 @@ final class LinuxRun implements AutoCloseable {
                             knob.name() + (knob.isAmong(settings()) ? " (set)" : " (no other value was searched)")));
         }
         CoverageReport report = base == null
-                ? DeletedLines.withoutBase(coverage.measure(all.ran()))
+                ? DeletedLines.withoutBase(coverage.measure(all.ran))
                 : withDeletedLines(mode, runner.image().changedCode(), base, coverage);
-        return covered(all.tests(), report, "no new failure");
+        return covered(all.tests, report, "no new failure");
     }
 
     private boolean goesOn() {
-        return !context.stop().requested()
-                && all.tests().stream()
-                        .noneMatch(test ->
-                                test.isNewFailure() && !context.baseline().accepts(test.signature()));
+        return !context.stop().requested() && all.tests.stream().noneMatch(context::fails);
     }
 
     /** Whether more search is worth while, if it has run these instructions so far. */
     private Predicate<BitSet> incomplete(PatchCoverage coverage) {
-        return ran -> gate.wantsMoreSearch(coverage.measure(union(ran, all.ran())));
+        return ran -> gate.wantsMoreSearch(coverage.measure(union(ran, all.ran)));
     }
 
     private static BitSet union(BitSet one, BitSet other) {
@@ -516,17 +431,16 @@ final class LinuxRun implements AutoCloseable {
                 boolean whole = searched.isEmpty() && unset.stream().anyMatch(survey::mayBeOff);
                 searched.addAll(some.assignments());
                 coverage.searchedWith(some.assignments());
-                try (LinuxRun further = new LinuxRun(this, some, share(whole))) {
+                try (LinuxRun further = further(some, whole)) {
                     for (TestResult test : further.searchAgain(changedCode, base, coverage)) {
                         boolean listed = context.baseline().signatures().contains(test.signature());
-                        all.tests().add(listed ? test : test.withSignature(test.signature() + some.signature()));
+                        all.tests.add(listed ? test : test.withSignature(test.signature() + some.signature()));
                     }
-                    further.lost.stream().forEach(test -> summary.line(Topic.SKIPPED, test.name() + some.signature()));
+                    further.lost.forEach(test -> summary.line(Topic.SKIPPED, test.name() + some.signature()));
                     List<TestResult> changes = further.summary.changes().stream()
                             .map(change -> change.withDetail(change.detail() + "\n  with" + some.options("", "")))
                             .toList();
-                    summary.compared(changes, false);
-                    all.tests().addAll(changes);
+                    addChanges(changes);
                 }
             }
         }
@@ -537,16 +451,17 @@ final class LinuxRun implements AutoCloseable {
         }
     }
 
-    /** The steps of a further search: the whole once more, or a quarter. Null for the default. */
-    private @Nullable Long share(boolean whole) {
-        Long steps = context.budget().steps();
-        long calls = steps == null ? Budget.FOR_PATCH.steps() : steps;
-        return whole ? steps : Long.valueOf(Math.max(Math.min(calls, MIN_STEPS), calls / 4));
+    /** Adds the behaviour changes of a further search. That it has none does not show that anything was compared. */
+    private void addChanges(List<TestResult> changes) {
+        if (!changes.isEmpty()) {
+            summary.compared(changes, false);
+            all.tests.addAll(changes);
+        }
     }
 
     /** Returns the results that can change the verdict. Each names the values of the knobs. */
     private List<TestResult> searchAgain(BitSet changedCode, Base base, PatchCoverage coverage) {
-        Runner runner = runner(vm(patched).withChangedCode(changedCode));
+        Runner runner = runner(vm(kernels.patched()).withChangedCode(changedCode));
         String with = values.equals(KnobValues.NONE) ? "" : "with" + values.options("", "") + "\n";
         try {
             return test(runner, base, coverage, run -> new KernelSearch(run).check(tree(base, incomplete(coverage))))
@@ -564,13 +479,13 @@ final class LinuxRun implements AutoCloseable {
     /** The base runs samples of the searches, and is searched itself if the verdict hangs on that. */
     private CoverageReport withDeletedLines(Mode mode, BitSet changedCode, Base base, PatchCoverage coverage) {
         DeletedLines deleted = new DeletedLines(coverage, base.reversed());
-        CoverageReport added = coverage.measure(all.ran());
+        CoverageReport added = coverage.measure(all.ran);
         // After a search, what this runner has run depends on the cache.
         BitSet ran = mode == Mode.REPLAY ? base.runner().coverage() : new BitSet();
-        ran.or(all.ranOnBase());
+        ran.or(all.ranOnBase);
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
-            deleted.run(runner, all.samples(), ran, context);
+            deleted.run(runner, all.samples, ran, context);
         } catch (GuestException | Runner.Crash e) {
             summary.line(Topic.BASE, "has stopped while it ran the deleted lines: " + e.getMessage());
         }
@@ -579,17 +494,15 @@ final class LinuxRun implements AutoCloseable {
                 more -> gate.judge(deleted.addTo(added, union(ran, more))).verdict() == Verdict.PASS;
         if (mode == Mode.CHECK && goesOn() && !passes.test(ran) && passes.test(missed)) {
             summary.detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
-            try (LinuxRun further = new LinuxRun(this, KnobValues.NONE, share(true))) {
+            try (LinuxRun further = further(KnobValues.NONE, true)) {
                 ran.or(further.searchBase(base, missed, passes.negate()));
             }
         }
         // A deleted line is tested only when the patched kernel has made the calls that ran it.
-        if (!all.leads().isEmpty() && goesOn()) {
-            try (LinuxRun further = new LinuxRun(this, KnobValues.NONE, share(false))) {
-                all.tests().addAll(further.searchAgain(changedCode, base, coverage));
-                List<TestResult> changes = further.summary.changes();
-                summary.compared(changes, request.noFunctionalChange());
-                changes.stream().filter(change -> !change.isNewFailure()).forEach(all.tests()::add);
+        if (!all.leads.isEmpty() && goesOn()) {
+            try (LinuxRun further = further(KnobValues.NONE, false)) {
+                all.tests.addAll(further.searchAgain(changedCode, base, coverage));
+                addChanges(further.summary.changes());
             }
         }
         return deleted.addTo(added, ran);
@@ -598,49 +511,43 @@ final class LinuxRun implements AutoCloseable {
     /** Returns the instructions that ran. The base is compared with itself, so that none of its bugs is new. */
     private BitSet searchBase(Base base, BitSet changedCode, Predicate<BitSet> incomplete) {
         VmConfig vm = base.vm().withChangedCode(changedCode);
-        KernelSearch.Tree tree = tree(base.build(), UnaryOperator.identity(), SearchReport.Policy.LENIENT, incomplete);
-        return KernelRun.run(kernel(vm, base), runner(vm), base.runner(), context, summary, run -> {
-                    KernelSearch ofBase = new KernelSearch(run);
-                    ofBase.check(tree);
-                    all.leads().addAll(ofBase.hits());
-                })
-                .coverage();
+        KernelSearch.Tree tree = new KernelSearch.Tree(
+                kernels, all.indexBudget, same -> same, SearchReport.Policy.LENIENT, incomplete, List.of());
+        Runner runner = runner(vm);
+        runOn(vm, runner, base, run -> {
+            KernelSearch ofBase = new KernelSearch(run);
+            ofBase.check(tree);
+            all.leads.addAll(ofBase.hits());
+        });
+        return runner.coverage();
     }
 
     /** Runs a command on the patched kernel, adds what it ran to {@code all}, and explains its failures. */
     private List<TestResult> test(
             Runner runner, @Nullable Base base, PatchCoverage coverage, Consumer<KernelRun> command) {
-        KernelTarget kernel = kernel(vm(patched).withChangedCode(runner.image().changedCode()), base);
-        KernelRun.Done done =
-                KernelRun.run(kernel, runner, base == null ? null : base.runner(), context, summary, command);
+        KernelRun run =
+                runOn(vm(kernels.patched()).withChangedCode(runner.image().changedCode()), runner, base, command);
         OverallProgress.stage(context, 0.9);
-        all.ran().or(done.coverage());
-        all.samples().addAll(done.samples());
-        CoverageReport report = coverage.lines(done.coverage());
-        Capabilities features = done.kernel();
-        List<TestResult> lost = features == null ? List.of() : lostFeatures(base, features);
+        all.ran.or(runner.coverage());
+        all.samples.addAll(run == null ? List.of() : run.samples());
+        CoverageReport report = coverage.lines(runner.coverage());
+        List<TestResult> lost = run == null ? List.of() : lostFeatures(base, run.features());
         List<TestResult> found = new ArrayList<>(lost);
         summary.tests().forEach(test -> found.add(withLines(test)));
         List<TestResult> tests = new ArrayList<>();
         Set<String> explained = new HashSet<>();
         for (TestResult test : found) {
-            Finding finding = done.regressions().get(test.name());
+            Finding finding = run == null ? null : run.regressions().get(test.name());
             if (test.known() || test.isNewFailure() && context.baseline().accepts(test.signature())) {
                 tests.add(test);
             } else if (base == null) {
                 tests.add(PatchVerdict.withoutBase(test));
             } else if (finding != null
-                    && features != null
+                    && run != null
                     && (explained.add(finding.failure().title()) || test.counterexample() != null)) {
-                tests.add(explain(
-                        test,
-                        finding,
-                        runner,
-                        base,
-                        coverage.lines(instructions(runner, finding)),
-                        new KernelFailures(kernel, features, context, true)));
+                tests.add(explain(test, finding, run, base, coverage.lines(instructions(runner, finding))));
             } else {
-                boolean atBoot = lost.contains(test) || features == null && test.isNewFailure();
+                boolean atBoot = lost.contains(test) || run == null && test.isNewFailure();
                 TestResult told =
                         atBoot ? new PatchReport(series, context).explainBoot(test, blameAtBoot(test, base)) : test;
                 tests.add(
@@ -656,25 +563,57 @@ final class LinuxRun implements AutoCloseable {
     }
 
     private TestResult withLines(TestResult test) {
-        return test.known() ? test : test.withDetail(stacks.withLines(test.detail()));
+        return test.known() ? test : test.withDetail(kernels.stacks().withLines(test.detail()));
     }
 
-    private TestResult explain(
-            TestResult test, Finding finding, Runner runner, Base base, CoverageReport ran, KernelFailures failures) {
+    private TestResult explain(TestResult test, Finding finding, KernelRun run, Base base, CoverageReport ran) {
         Failure failure = finding.failure();
         Finding located = new Finding(
-                finding.earlier(), finding.program(), failure.withDetail(stacks.withLines(failure.detail())));
+                finding.earlier(),
+                finding.program(),
+                failure.withDetail(kernels.stacks().withLines(failure.detail())));
         Path file = test.counterexample();
-        KernelCex cex = failures.cex(located, file == null ? Path.of(test.name()) : file);
-        ProgramBuilder builder =
-                new ProgramBuilder(target.setup(), target.cache().root(), null, Overlay.NONE, context.progress());
+        KernelCex cex = run.failures().cex(located, file == null ? Path.of(test.name()) : file);
+        ProgramBuilder builder = new ProgramBuilder(kernels.target().setup(), null, Overlay.NONE, context.progress());
+        Reproducers reproducers = new Reproducers(builder, vm(kernels.patched()), base.vm(), context.stop());
         return new PatchReport(series, context)
-                .explain(
-                        test,
-                        cex,
-                        () -> new Reproducers(builder, vm(patched), base.vm(), context.stop()).of(cex, runner),
-                        ran,
-                        PatchVerdict.firstFailing(series.patches(), patch -> after(patch, finding)));
+                .explain(test, cex, () -> reproducers.of(cex, run.runner()), ran, blame(finding));
+    }
+
+    /** Tries the kernel after each patch, until one {@code fails}. {@code onCrash} is the result of one that does not boot. */
+    private PatchVerdict.Culprit firstFailing(Verdict onCrash, Predicate<Runner> fails) {
+        return PatchVerdict.firstFailing(series.patches(), patch -> {
+            try (Runner runner = new Runner(vm(kernels.builder().build(series, patch.after())))) {
+                return fails.test(runner) ? Verdict.FAIL : Verdict.PASS;
+            } catch (Runner.Crash crash) {
+                return onCrash;
+            } catch (BadInput | Unsupported | GuestException e) {
+                return Verdict.SKIP;
+            }
+        });
+    }
+
+    private PatchVerdict.Culprit blame(Finding finding) {
+        return firstFailing(Verdict.SKIP, runner -> {
+            // The program may also meet an unrelated bug of the base.
+            Timing.Replay replay = Timing.replay(runner, finding);
+            return Regression.shownBy(replay.exact(), finding.failure())
+                    || replay.failures().stream().anyMatch(one -> one.failure().sameAs(finding.failure()));
+        });
+    }
+
+    private String culprit(Change change) {
+        String was = change.difference().was();
+        return firstFailing(
+                        Verdict.SKIP, runner -> !was.equals(Change.valueOn(runner.image(), change.counterexample())))
+                .text();
+    }
+
+    private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
+        return firstFailing(failure.name().equals(KernelRun.BOOT) ? Verdict.FAIL : Verdict.SKIP, runner -> {
+            Capabilities features = Probe.features(runner);
+            return PatchVerdict.atBoot(failure, featuresOf(base, features), features) == Verdict.FAIL;
+        });
     }
 
     private static BitSet instructions(Runner runner, Finding finding) {
@@ -687,42 +626,9 @@ final class LinuxRun implements AutoCloseable {
         }
     }
 
-    private Verdict after(Series.Patch patch, Finding finding) {
-        try (Runner runner = new Runner(vm(kernels.build(patch.after())))) {
-            // The program may also meet an unrelated bug of the base.
-            Timing.Replay replay = Timing.replay(runner, finding);
-            return Regression.shownBy(replay.exact(), finding.failure())
-                            || replay.failures().stream()
-                                    .anyMatch(one -> one.failure().sameAs(finding.failure()))
-                    ? Verdict.FAIL
-                    : Verdict.PASS;
-        } catch (BadInput | Unsupported | GuestException | Runner.Crash e) {
-            return Verdict.SKIP;
-        }
-    }
-
-    private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
-        return PatchVerdict.firstFailing(series.patches(), one -> {
-            try (Runner runner = new Runner(vm(kernels.build(one.after())))) {
-                Capabilities features = Probe.features(runner);
-                return PatchVerdict.atBoot(failure, featuresOf(base, features), features);
-            } catch (Runner.Crash crash) {
-                return failure.name().equals(KernelRun.BOOT) ? Verdict.FAIL : Verdict.SKIP;
-            } catch (BadInput | Unsupported | GuestException e) {
-                return Verdict.SKIP;
-            }
-        });
-    }
-
     private KernelReport covered(List<TestResult> results, CoverageReport report, String passed) {
         writeLcov(report);
-        List<TestResult> tests = new ArrayList<>(results);
-        TestResult coverage = gate.judge(report);
-        tests.add(coverage);
-        // A failure ends the search early, and a shortfall is explained below the summary.
-        summary.covered(
-                report, coverage.verdict() == Verdict.PASS && tests.stream().noneMatch(TestResult::isNewFailure));
-        return summary.report(tests, context, passed);
+        return summary.report(summary.covered(results, report, gate, context.stop()), context, passed);
     }
 
     private void writeLcov(CoverageReport report) {

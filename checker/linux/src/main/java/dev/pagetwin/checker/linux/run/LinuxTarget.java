@@ -1,16 +1,22 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Setup;
 import dev.pagetwin.checker.kernel.replay.KernelInput;
 import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.linux.build.KernelBuilder;
+import dev.pagetwin.checker.linux.build.ProgramBuilder;
+import dev.pagetwin.checker.linux.build.UserProgram;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -42,18 +48,14 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
             boolean failFast,
             boolean noFunctionalChange) {}
 
-    KernelCache cache() {
-        return search.cache();
-    }
-
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(tests, true, context, run -> run.check().written(context, request.verbose()));
+        return run(tests, true, context, (run, compiled) -> run.check(compiled).written(context, request.verbose()));
     }
 
     @Override
     public RunResult run(UserTests tests, RunContext context) {
-        return run(tests, false, context, run -> run.run().brief());
+        return run(tests, false, context, (run, compiled) -> run.run(compiled).brief());
     }
 
     @Override
@@ -83,20 +85,58 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
     }
 
     private RunResult run(RunContext context, Function<LinuxRun, RunResult> command) {
-        return run(UserTests.NONE, false, context, command);
+        return run(UserTests.NONE, false, context, (run, none) -> command.apply(run));
     }
 
+    /**
+     * Applies and builds the series, so that bad input is reported before anything boots. With {@code selftests}, those of
+     * the series join the tests.
+     */
     private RunResult run(
-            UserTests tests, boolean selftests, RunContext context, Function<LinuxRun, RunResult> command) {
+            UserTests named, boolean selftests, RunContext given, BiFunction<LinuxRun, UserTests, RunResult> command) {
+        RunContext context = OverallProgress.in(given);
+        KernelSummary summary = new KernelSummary();
         try {
             setup.checkHost();
-            try (LinuxRun run = new LinuxRun(this, tests, selftests, OverallProgress.in(context))) {
-                return command.apply(run);
+            Series series = series(summary);
+            try (KernelBuilder builder = new KernelBuilder(
+                    request.tree,
+                    request.config,
+                    request.debug,
+                    search.cache().root(),
+                    setup.toolchain(),
+                    context.progress(),
+                    context.stop())) {
+                BiFunction<Overlay, UserProgram, byte[]> build =
+                        (version, one) -> programs(version, context).build(one);
+                List<CompiledProgram> more =
+                        selftests ? Selftests.of(request.tree, series, named.programs(), build, summary) : List.of();
+                UserTests tests = named.compile(programs(series.patched(), context), series.changes(), more);
+                try (LinuxRun run =
+                        LinuxRun.of(BuiltSeries.of(this, series, builder, context, summary), context, summary)) {
+                    return command.apply(run, tests);
+                }
             }
         } catch (SetupException e) {
             throw context.stop().requested()
                     ? new Unsupported("INCONCLUSIVE: interrupted during setup")
                     : new BadInput(String.valueOf(e.getMessage()));
         }
+    }
+
+    private ProgramBuilder programs(Overlay version, RunContext context) {
+        return new ProgramBuilder(setup, request.tree, version, context.progress());
+    }
+
+    private Series series(KernelSummary summary) {
+        Series series = SeriesReader.read(request.tree, request.patch, System.in);
+        int patches = series.patches().size();
+        if (patches == 0 && request.noFunctionalChange) {
+            throw new BadInput("--no-functional-change: found no patch, expected --patch or uncommitted changes");
+        }
+        String size = patches + (patches == 1 ? " patch" : " patches");
+        summary.line(Topic.SERIES, patches == 0 ? "none: testing the tree itself" : series.description() + ", " + size);
+        series.notes().forEach(note -> summary.line(Topic.SERIES, note));
+        return series;
     }
 }

@@ -179,7 +179,7 @@ final class LitmusRun {
         Sweep tested = table.tested();
         run.runner().coverage().or(tested.coverage());
         run.summary().counted(tested.statistics());
-        Stream.ofNullable(table.base()).forEach(base -> base.samples().forEach(run::sample));
+        Stream.ofNullable(table.base()).forEach(base -> run.samples().addAll(base.samples()));
         List<String> lines = new ArrayList<>(
                 test.question().isEmpty() ? List.of() : Wrap.words("  ", Output.oneLine(test.question())));
         lines.addAll(triage.withholdsAny() ? withhold(table.lines()) : table.lines());
@@ -193,20 +193,13 @@ final class LitmusRun {
         lines.addAll(listings(table.examples(), bug));
         run.summary().show(result(table, bug, claims).withDetail(String.join("\n", lines)));
         claims.stream().filter(claim -> bug == null || claim.isNewFailure()).forEach(run.summary()::add);
-        boolean strict = built != null && built.strict();
+        boolean strict = built != null && built.kernels().target().request().noFunctionalChange();
         String change = table.change();
         if (table.uncompared() < test.cases().size()) {
-            run.summary()
-                    .compared(
-                            change.isEmpty()
-                                    ? List.of()
-                                    : List.of(TestResult.of(
-                                                    "behaviour of " + test.name(),
-                                                    strict ? Verdict.FAIL : Verdict.PASS,
-                                                    test.name() + ": " + change)
-                                            .withSignature("behaviour change in "
-                                                    + Path.of(test.name()).getFileName())),
-                            strict);
+            Verdict verdict = strict ? Verdict.FAIL : Verdict.PASS;
+            TestResult changed = TestResult.of("behaviour of " + test.name(), verdict, test.name() + ": " + change)
+                    .withSignature("behaviour change in " + Path.of(test.name()).getFileName());
+            run.summary().compared(change.isEmpty() ? List.of() : List.of(changed), strict);
         }
     }
 
@@ -214,11 +207,7 @@ final class LitmusRun {
     private List<String> withhold(List<String> table) {
         String text = String.join("\n", table) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
-        boolean written = !table.isEmpty()
-                && run.context().tryWrite(() -> {
-                    KernelFailures.createPrivate(Directories.parent(file));
-                    Output.write(file, text);
-                });
+        boolean written = !table.isEmpty() && run.failures().write(file, text, true);
         return written
                 ? List.of("  A run has a possible security bug, so the outcomes are in", "  " + file)
                 : List.of();
@@ -332,7 +321,8 @@ final class LitmusRun {
         points.accesses().forEach((time, instructions) -> (time <= delay ? before : after).addAll(instructions));
         Collections.reverse(before);
         return Stream.of(before, after)
-                .map(some -> known.stacks()
+                .map(some -> known.kernels()
+                        .stacks()
                         .firstInMm(some.stream().distinct().limit(ACCESSES_NEAR).toList()))
                 .toList();
     }

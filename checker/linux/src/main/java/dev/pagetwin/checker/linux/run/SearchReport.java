@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.compare.Change;
 import dev.pagetwin.checker.kernel.compare.Comparison;
 import dev.pagetwin.checker.kernel.compare.CostChange;
+import dev.pagetwin.checker.kernel.observe.Behaviour;
 import dev.pagetwin.checker.kernel.search.Corpus;
 import dev.pagetwin.checker.kernel.search.Scheduler.Row;
 import dev.pagetwin.checker.kernel.search.Statistics;
@@ -72,14 +73,14 @@ record SearchReport(
     void addTo(KernelRun run, Policy policy) {
         KernelSummary summary = run.summary();
         List<Transition> transitions = corpus.transitions();
-        JsonObject json = Json.object(
-                "strategies", Json.array(rows, SearchReport::json),
-                "states", transitions.stream().map(Transition::from).distinct().count(),
-                "transitions", transitions.size(),
-                "ranPatch", transitions.stream().filter(Transition::ranPatch).count(),
-                "compared", count(transitions, Result.COMPARED));
+        long states = transitions.stream().map(Transition::from).distinct().count();
+        JsonObject json = Json.object("strategies", Json.array(rows, SearchReport::json), "states", states);
+        json.addProperty("transitions", transitions.size());
+        json.addProperty(
+                "ranPatch", transitions.stream().filter(Transition::ranPatch).count());
+        json.addProperty("compared", count(transitions, Result.COMPARED));
         describeStrategies(summary);
-        describeTransitions(summary, transitions);
+        describeTransitions(summary, transitions, states);
         describeValues(summary, transitions);
         describeCounts(summary);
         summary.replayed(corpus.total().replayed());
@@ -109,7 +110,7 @@ record SearchReport(
         Supplier<JsonObject> matrix = () -> Matrix.of(
                 Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
         summary.searched(
-                new KernelResult.Searched(extent, json, matrix), corpus.total().statistics());
+                new KernelReport.Searched(extent, json, matrix), corpus.total().statistics());
     }
 
     /** A kernel on which most programs end early has not been tested. */
@@ -149,23 +150,18 @@ record SearchReport(
         }
     }
 
-    private void describeTransitions(KernelSummary summary, List<Transition> transitions) {
+    private void describeTransitions(KernelSummary summary, List<Transition> transitions, long states) {
         Set<StartState> used =
                 transitions.stream().map(one -> one.from().start()).collect(Collectors.toSet());
         summary.line(
                 Topic.TESTED,
-                Phrases.count(
-                                transitions.stream()
-                                        .map(Transition::from)
-                                        .distinct()
-                                        .count(),
-                                "state")
+                Phrases.count(states, "state")
                         + " from " + Phrases.count(used.size(), "start state")
                         + (depth > 0 && comparison != null ? "; every call, to depth " + depth : ""));
         leftOut(
                 summary,
                 starts.stream().filter(start -> !used.contains(start)).count(),
-                "of the " + starts.size() + " covering start states");
+                "covering start states, of " + starts.size());
         if (corpus.kernels().directed()) {
             List<Transition> hits =
                     transitions.stream().filter(Transition::ranPatch).toList();
@@ -181,9 +177,11 @@ record SearchReport(
                     summary,
                     paths(hits.stream()) - paths(hits.stream().filter(one -> one.result() == Result.COMPARED)),
                     "paths that were not compared with the base");
-            summary.detail(
-                    Topic.SEARCHED,
-                    branches.size() - ran + " of the " + ran + " changed branches that ran went both ways");
+            if (ran > 0) {
+                summary.detail(
+                        Topic.SEARCHED,
+                        "changed branches that ran: " + ran + "; both ways: " + (branches.size() - ran));
+            }
         }
         if (depth > 0) {
             summary.line(
@@ -259,7 +257,7 @@ record SearchReport(
                         Statistics.ON_TWO_CPUS,
                         Statistics.IN_FLUSH,
                         Statistics.RACES_COMPARED)
-                .forEach(name -> summary.detail(Topic.SEARCHED, number(counts.get(name)) + " " + name));
+                .forEach(name -> summary.detail(Topic.SEARCHED, name + ": " + number(counts.get(name))));
         leftOut(summary, counts.get(Statistics.RACES_UNDECIDED), Statistics.RACES_UNDECIDED);
         if (depth == 0
                 && comparison != null
@@ -360,7 +358,7 @@ record SearchReport(
 
     private static void leftOut(KernelSummary summary, long count, String what) {
         if (count > 0) {
-            summary.detail(Topic.LEFT_OUT, number(count) + " " + what);
+            summary.detail(Topic.LEFT_OUT, what + ": " + number(count));
         }
     }
 
@@ -378,18 +376,20 @@ record SearchReport(
     }
 
     private static JsonObject json(Change change, String culprit, Path file) {
-        return Json.object(
-                "signature", change.signature(),
-                "category", Output.lower(change.difference().observable().category()),
-                "observable", change.difference().observable().toString(),
-                "now", change.difference().now(),
-                "was", change.difference().was(),
-                "also", Json.strings(change.others()),
-                "transitions", change.transitions().size(),
-                "ranPatch", change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch),
-                "patch", culprit,
-                "counterexample", String.valueOf(file.getFileName()),
-                "program", json(change.program()));
+        Behaviour.Difference difference = change.difference();
+        JsonObject json = Json.object("signature", change.signature());
+        json.addProperty("category", Output.lower(difference.observable().category()));
+        json.addProperty("observable", difference.observable().toString());
+        json.addProperty("now", difference.now());
+        json.addProperty("was", difference.was());
+        json.add("also", Json.strings(change.others()));
+        json.addProperty("transitions", change.transitions().size());
+        json.addProperty(
+                "ranPatch", change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch));
+        json.addProperty("patch", culprit);
+        json.addProperty("counterexample", String.valueOf(file.getFileName()));
+        json.add("program", json(change.program()));
+        return json;
     }
 
     private static JsonObject json(CostChange cost) {

@@ -1,17 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.build.ProgramBuilder;
 import dev.pagetwin.checker.linux.build.UserProgram;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.RunContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** Compiles the selftests that a series adds or changes. */
@@ -23,28 +20,6 @@ final class Selftests {
             Pattern.compile("No such file|not found|cannot find|No rule to make|(?i)Error 127");
 
     private Selftests() {}
-
-    /** Compiles the user's programs, and with {@code selftests} those of the series too. */
-    static UserTests compile(
-            UserTests named,
-            boolean selftests,
-            LinuxTarget target,
-            Series series,
-            RunContext context,
-            KernelSummary summary) {
-        Path tree = target.request().tree();
-        Function<Overlay, ProgramBuilder> builder =
-                version -> new ProgramBuilder(target.setup(), target.cache().root(), tree, version, context.progress());
-        List<CompiledProgram> more = selftests
-                ? of(
-                        tree,
-                        series,
-                        named.programs(),
-                        (version, one) -> builder.apply(version).build(one),
-                        summary)
-                : List.of();
-        return named.compile(builder.apply(series.patched()), series.changes(), more);
-    }
 
     /** Whether the base has this selftest too. */
     static boolean isOld(UserProgram program, List<Series.FileChange> changes) {

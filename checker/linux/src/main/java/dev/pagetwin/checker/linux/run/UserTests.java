@@ -5,7 +5,6 @@ import dev.pagetwin.checker.kernel.litmus.Litmus;
 import dev.pagetwin.checker.linux.build.ProgramBuilder;
 import dev.pagetwin.checker.linux.build.UserProgram;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
-import dev.pagetwin.checker.linux.coverage.Stacks;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.target.BadInput;
@@ -40,15 +39,9 @@ public record UserTests(
      * What {@code --linux} knows about its kernel.
      *
      * @param coverage null without a series
-     * @param strict whether a behaviour change is a failure
      * @param ranOnBase receives the instructions that programs run there
      */
-    record Built(
-            Stacks stacks,
-            @Nullable PatchCoverage coverage,
-            boolean strict,
-            Debugger.Sources sources,
-            BitSet ranOnBase) {}
+    record Built(BuiltSeries kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
@@ -119,7 +112,7 @@ public record UserTests(
 
     /** {@code built} is null for a kernel image. The tests take {@code share} of the remaining progress. */
     void run(KernelRun run, @Nullable Built built, double share) {
-        Debugger debugger = new Debugger(run, debug, built == null ? null : built.sources());
+        Debugger debugger = new Debugger(run, debug, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
         }
@@ -132,10 +125,7 @@ public record UserTests(
     /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */
     void before(KernelRun run, @Nullable Built built, Runnable search) {
         run(run, built, 0.2);
-        if (run.target().failFast()
-                && run.summary().tests().stream()
-                        .anyMatch(test ->
-                                test.isNewFailure() && !run.context().baseline().accepts(test.signature()))) {
+        if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");
         } else {
             search.run();

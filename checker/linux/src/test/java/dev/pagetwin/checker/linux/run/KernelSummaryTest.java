@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.export.RunReport;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.vm.Code;
+import dev.pagetwin.checker.linux.coverage.ChangedLine;
+import dev.pagetwin.checker.linux.coverage.CoverageGate;
+import dev.pagetwin.checker.linux.coverage.CoverageReport;
+import dev.pagetwin.checker.linux.coverage.Gap;
+import dev.pagetwin.checker.linux.coverage.HunkCoverage;
+import dev.pagetwin.checker.linux.coverage.Reason;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.report.Colours;
@@ -129,5 +135,30 @@ class KernelSummaryTest {
         assertThat(percents).containsExactly(25L, 25L, 50L, 50L, 50L, 75L, 87L);
         OverallProgress.further(context().withProgress(progress), "again").at("booting", 0, 0);
         assertThat(percents).endsWith(0L);
+    }
+
+    @Test
+    void anInterruptedRunDoesNotSayThatCodeNeverRan() {
+        List<ChangedLine> lines =
+                List.of(new ChangedLine("a.c", 1, "f", ChangedLine.Status.NEVER_RAN, Reason.NONE, true));
+        HunkCoverage hunk = new HunkCoverage(
+                new Series.FileChange("a.c", "f();\n", "", List.of()), new Series.Hunk(1, 1, 0, 0), lines, true);
+        CoverageReport coverage =
+                new CoverageReport(List.of(hunk), List.of(new Gap(lines, true, null, List.of())), List.of());
+        assertThat(covered(coverage, Stop.NEVER).lastLine())
+                .isEqualTo("INCONCLUSIVE: the changed function f() never ran");
+        assertThat(covered(coverage, () -> true).lastLine()).isEqualTo("INCONCLUSIVE: interrupted");
+        assertThat(out.resolve("pagetwin-report.txt"))
+                .content()
+                .contains("0 of 1 changed line ran")
+                .doesNotContain("f()");
+    }
+
+    private RunResult covered(CoverageReport coverage, Stop stop) {
+        RunContext context =
+                new RunContext(Budget.DEFAULT, 1, null, out, Progress.NONE, stop, Baseline.NONE, line -> {});
+        KernelSummary summary = new KernelSummary();
+        return summary.report(summary.covered(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
+                .written(context, false);
     }
 }
