@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The transitions of a contpte block in one step, counted for coverage. */
@@ -72,16 +73,14 @@ public enum BlockChange {
                 int place = written.va().index() - left.first().index();
                 if (place >= 0 && place < seen.length && !seen[place]) {
                     seen[place] = true;
-                    if (written.was() != null) {
-                        before.add(written.was());
-                    }
+                    Optional.ofNullable(written.was()).ifPresent(before::add);
                 }
             }
         }
         return before;
     }
 
-    /** Such as {@code born folded}. */
+    /** Such as {@code installed cont}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }

@@ -22,22 +22,4 @@ public record Monitor(String name, String sentence, String harm, Rule rule) {
     public void judge(Machine before, List<HardwareEvent> events, Checks checks) {
         rule.judge(before, events, checks);
     }
-
-    static Builder named(String name) {
-        return new Builder(name, "", "");
-    }
-
-    record Builder(String name, String sentence, String harm) {
-        Builder says(String text) {
-            return new Builder(name, text, harm);
-        }
-
-        Builder harm(String text) {
-            return new Builder(name, sentence, text);
-        }
-
-        Monitor checkedBy(Rule rule) {
-            return new Monitor(name, sentence, harm, rule);
-        }
-    }
 }

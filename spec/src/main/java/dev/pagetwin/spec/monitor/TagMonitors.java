@@ -12,10 +12,11 @@ final class TagMonitors {
      * its tags written, and the flag may be set in written alone. Between two steps a page is written if its tags are
      * locked or valid, so nothing is carried from step to step.
      */
-    static final Monitor FLAG_AFTER_TAGS = Monitor.named("FlagAfterTags")
-            .says("PG_mte_tagged is set only after the page's tags are written.")
-            .harm("a reader of page {0} may see stale tags before they are initialised")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor FLAG_AFTER_TAGS = new Monitor(
+            "FlagAfterTags",
+            "PG_mte_tagged is set only after the page's tags are written.",
+            "a reader of page {0} may see stale tags before they are initialised",
+            (before, events, checks) -> {
                 Set<Pfn> written = new HashSet<>();
                 before.pages().forEach((page, content) -> {
                     if (content.tagState() != TagState.UNTAGGED) {
@@ -37,10 +38,11 @@ final class TagMonitors {
      * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. The
      * invalidation must be in the same step as the switch.
      */
-    static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = Monitor.named("CachesAreCleanAtChangeOfUse")
-            .says("Caches are invalidated when a tag storage block switches between data and tags.")
-            .harm("stale cache lines of block {0} overwrite its new content")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
+            "CachesAreCleanAtChangeOfUse",
+            "Caches are invalidated when a tag storage block switches between data and tags.",
+            "stale cache lines of block {0} overwrite its new content",
+            (before, events, checks) -> {
                 Set<HardwareEvent> seen = new HashSet<>();
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.BlockReserved taken) {
@@ -53,10 +55,11 @@ final class TagMonitors {
             });
 
     /** Otherwise they land in a frame that may hold unrelated data. */
-    static final Monitor TAGS_ARE_WRITTEN_IN_STORAGE = Monitor.named("TagsAreWrittenInStorage")
-            .says("The tags of a page are written only while storage is reserved for it.")
-            .harm("the tags of page {0} overwrite another page's data")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor TAGS_ARE_WRITTEN_IN_STORAGE = new Monitor(
+            "TagsAreWrittenInStorage",
+            "The tags of a page are written only while storage is reserved for it.",
+            "the tags of page {0} overwrite another page's data",
+            (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.TagsWritten written && before.managed()) {
                         checks.expect(
@@ -69,10 +72,11 @@ final class TagMonitors {
             });
 
     /** A reservation of tag storage may have to move data, and so to wait. */
-    static final Monitor NO_SLEEP_UNDER_SPINLOCK = Monitor.named("NoSleepUnderSpinlock")
-            .says("Functions that may sleep are called only outside atomic context.")
-            .harm("tasks that wait for the lock may deadlock")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor NO_SLEEP_UNDER_SPINLOCK = new Monitor(
+            "NoSleepUnderSpinlock",
+            "Functions that may sleep are called only outside atomic context.",
+            "tasks that wait for the lock may deadlock",
+            (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof HardwareEvent.MightSleep sleep) {
                         checks.expect(!sleep.atomic());

@@ -21,10 +21,11 @@ final class TlbMonitors {
             Translation::contiguous,
             "a TLB may hold entries of the block at {0} that disagree");
 
-    static final Monitor DIRTY_FOR_HARDWARE = Monitor.named(MmuRule.DIRTY_FOR_HARDWARE.title())
-            .says(MmuRule.DIRTY_FOR_HARDWARE.sentence())
-            .harm("a device that writes to {0} faults although the PTE is dirty")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor DIRTY_FOR_HARDWARE = new Monitor(
+            MmuRule.DIRTY_FOR_HARDWARE.title(),
+            MmuRule.DIRTY_FOR_HARDWARE.sentence(),
+            "a device that writes to {0} faults although the PTE is dirty",
+            (before, events, checks) -> {
                 for (HardwareEvent event : events) {
                     if (event instanceof PteWritten written) {
                         Translation now = written.now();
@@ -36,10 +37,11 @@ final class TlbMonitors {
             });
 
     /** A flush that is deferred to the caller counts as part of the step. */
-    static final Monitor NO_STALE_TRANSLATION = Monitor.named(MmuRule.NO_STALE_TRANSLATION.title())
-            .says(MmuRule.NO_STALE_TRANSLATION.sentence())
-            .harm("an access to {0} uses a stale TLB entry")
-            .checkedBy((before, events, checks) -> {
+    static final Monitor NO_STALE_TRANSLATION = new Monitor(
+            MmuRule.NO_STALE_TRANSLATION.title(),
+            MmuRule.NO_STALE_TRANSLATION.sentence(),
+            "an access to {0} uses a stale TLB entry",
+            (before, events, checks) -> {
                 int block = before.bounds().contPtes();
                 List<Breach> breaches = ModelTlbs.breaches(MmuRule.NO_STALE_TRANSLATION, events, block);
                 Set<Entry> checked = new HashSet<>();
@@ -65,15 +67,17 @@ final class TlbMonitors {
             of(ContpteRule.UNIFORM, "an access to the contpte block at {0} may get the wrong permissions");
 
     /** Its access and dirty flags are only meaningful per folio. */
-    static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = Monitor.named("ContpteBlockIsOneFolio")
-            .says("A contpte block maps pages of one folio.")
-            .checkedBy(everyContpteBlock(block -> block.folios().size() == 1));
+    static final Monitor CONTPTE_BLOCK_IS_ONE_FOLIO = new Monitor(
+            "ContpteBlockIsOneFolio",
+            "A contpte block maps pages of one folio.",
+            "",
+            everyContpteBlock(block -> block.folios().size() == 1));
 
     private TlbMonitors() {}
 
     /** A rule that some PTEs break if they are set too early. */
     private static Monitor ofNewPtes(MmuRule rule, Predicate<Translation> applies, String harm) {
-        return Monitor.named(rule.title()).says(rule.sentence()).harm(harm).checkedBy((before, events, checks) -> {
+        return new Monitor(rule.title(), rule.sentence(), harm, (before, events, checks) -> {
             int block = before.bounds().contPtes();
             List<Breach> breaches = null;
             for (HardwareEvent event : events) {
@@ -102,7 +106,7 @@ final class TlbMonitors {
     }
 
     private static Monitor of(ContpteRule rule, String harm) {
-        return Monitor.named(rule.title()).says(rule.sentence()).harm(harm).checkedBy(everyContpteBlock(block -> {
+        return new Monitor(rule.title(), rule.sentence(), harm, everyContpteBlock(block -> {
             List<@Nullable Descriptor> ptes = new ArrayList<>();
             block.entries().forEach(pte -> ptes.add(ModelTlbs.descriptor(pte)));
             return rule.holds(ptes, ptes.size());

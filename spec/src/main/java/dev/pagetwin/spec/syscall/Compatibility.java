@@ -47,7 +47,7 @@ public final class Compatibility {
             Call call = program.calls().get(i);
             Mismatch difference = mayReturnAnything(call) ? null : difference(base.get(i), patched.get(i));
             if (difference != null && !(call.type() == CallType.MIGRATE && difference.found() >= 0)) {
-                Program soFar = new Program(program.setup(), program.calls().subList(0, i + 1));
+                Program soFar = program.first(i + 1);
                 boolean allowed = difference.kind() == Kind.WRONG_RESULT
                         ? allowsResult(soFar, call, difference)
                         : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);

@@ -75,6 +75,21 @@ public record Program(Call setup, List<Call> calls) {
         return new Program(setup, changed);
     }
 
+    /** This program with each call changed. */
+    public Program map(UnaryOperator<Call> change) {
+        return new Program(setup, calls.stream().map(change).toList());
+    }
+
+    /** The setup and so many calls. */
+    public Program first(int count) {
+        return new Program(setup, calls.subList(0, count));
+    }
+
+    /** The same calls with {@link Arg#UNCHECKED}. */
+    public Program unchecked() {
+        return new Program(setup.with(Arg.UNCHECKED, true), calls);
+    }
+
     /** Whether the setup or any call gives this argument another value than its default. */
     public boolean uses(Arg arg) {
         return setup.has(arg) || calls.stream().anyMatch(call -> call.has(arg));

@@ -5,7 +5,6 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.Map;
-import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -42,13 +41,6 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     public boolean has(Feature feature) {
         return !missing.containsKey(feature);
-    }
-
-    /** These capabilities with a feature turned off. */
-    public Capabilities without(Feature feature, String reason) {
-        Map<Feature, Reason> more = new TreeMap<>(missing);
-        more.putIfAbsent(feature, Reason.unavailable(reason));
-        return new Capabilities(release, pageSize, more, countsSlabs);
     }
 
     /** {@code CONT_PTES}. */

@@ -9,8 +9,11 @@ import java.util.stream.Stream;
 /**
  * Something that not every kernel has. It is probed by running a small program, and never inferred from a version. The
  * features that arguments need are here, and those of calls are in {@link CallTable}.
+ *
+ * @param probe a program with the placeholders of {@link Capabilities#resolve}
+ * @param counter the counter of {@code /proc/vmstat} that the probe must raise; may be empty
  */
-public final class Feature implements Comparable<Feature> {
+public record Feature(String text, String probe, String counter, Predicate<Use> needed) implements Comparable<Feature> {
     public static final Feature ZRAM = of("swap on zram", "setup swap=zram; mmap", word(Arg.SWAP, "zram", "one-slot"));
     public static final Feature BRD = of("swap on brd", "setup swap=brd; mmap", word(Arg.SWAP, "brd"));
     public static final Feature LOOP =
@@ -102,16 +105,8 @@ public final class Feature implements Comparable<Feature> {
         }
     }
 
-    private final String text;
-    private final String probe;
-    private final String counter;
-    private final Predicate<Use> needed;
-
-    Feature(String text, String probe, String counter, Predicate<Use> needed) {
-        this.text = text;
-        this.probe = probe.startsWith("setup") ? probe : "setup; " + probe;
-        this.counter = counter;
-        this.needed = needed;
+    public Feature {
+        probe = probe.startsWith("setup") ? probe : "setup; " + probe;
     }
 
     private static Feature of(String text, String probe, Predicate<Use> needed) {
@@ -128,20 +123,6 @@ public final class Feature implements Comparable<Feature> {
                 .filter(feature -> feature.text.equals(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("found " + text + ", expected a feature such as mTHP"));
-    }
-
-    public String text() {
-        return text;
-    }
-
-    /** A program with the placeholders of {@link Capabilities#resolve}. */
-    public String probe() {
-        return probe;
-    }
-
-    /** The counter of {@code /proc/vmstat} that the probe must raise; may be empty. */
-    public String counter() {
-        return counter;
     }
 
     boolean neededBy(Use use) {

@@ -17,7 +17,8 @@ import java.util.Map;
 /** Fetches and tries a C compiler for arm64, and compiles pagetwin's own C programs. */
 final class Compiler {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final List<String> OPTIONS =
+    /** For an executable without a C library. */
+    static final List<String> OPTIONS =
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
     /** Each tool as kbuild, the executor's build and coverage use it. The arguments: prefix, flags, options. */
@@ -71,11 +72,7 @@ final class Compiler {
         return new Toolchain(prefix, sandbox);
     }
 
-    /** Compiles sources (file name to text) into an executable without a C library. */
-    static void compile(Toolchain tools, Map<String, String> sources, Path program, Path scratch) {
-        compile(tools.prefix() + "gcc", OPTIONS, sources, program, scratch);
-    }
-
+    /** {@code sources} has the text of each file, by its name. */
     static void compile(String compiler, List<String> options, Map<String, String> sources, Path output, Path scratch) {
         Directories.beside(scratch, directory -> {
             List<String> command = new ArrayList<>(List.of(compiler, "-o", "output"));

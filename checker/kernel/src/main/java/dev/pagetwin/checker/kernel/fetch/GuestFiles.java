@@ -48,7 +48,8 @@ record GuestFiles(KernelCache cache) {
     Path executor(Supplier<Toolchain> tools) {
         Path executor = path("executor");
         if (!Checksums.intact(executor)) {
-            Compiler.compile(tools.get(), sources("executor"), executor, cache.scratch());
+            Compiler.compile(
+                    tools.get().prefix() + "gcc", Compiler.OPTIONS, sources("executor"), executor, cache.scratch());
         }
         return executor;
     }

@@ -186,6 +186,9 @@ public final class Setup {
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
                 directories.forEach(directory -> tar.add(name + "/" + directory));
                 new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+                // Debian's packaging makes git ignore the whole tree. A partial tree has no such file.
+                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", to + "/.gitignore")
+                        .run(root, Duration.ofMinutes(1));
             });
             return offer.offered().version();
         });

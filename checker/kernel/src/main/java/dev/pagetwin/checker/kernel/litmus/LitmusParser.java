@@ -231,10 +231,7 @@ final class LitmusParser {
                 end++;
             }
             expect(
-                    !step.race()
-                            || Variant.runnable(new Program(
-                                            program.setup(), program.calls().subList(0, end)))
-                                    != null,
+                    !step.race() || Variant.runnable(program.first(end)) != null,
                     first,
                     "calls that can race: those of the second thread are in one process that exists, and none exits, races, is killed, must fail or shares a setting with the first");
         }

@@ -2,11 +2,9 @@ package dev.pagetwin.checker.kernel.litmus;
 
 import dev.pagetwin.checker.kernel.observe.Answer;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.search.Job;
 import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.Statistics;
-import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
@@ -63,12 +61,8 @@ record Schedules(Variant variant, List<Integer> delays) implements Job {
     }
 
     private static Outcome whole(Worker worker, Program program) {
-        Outcome outcome = worker.tested().runner().run(program);
-        worker.result().statistics().addChecks(outcome);
-        Subject base = worker.base();
-        if (base != null && Regression.possible(outcome, 1)) {
-            worker.compare(outcome, base.runner().run(program));
-        }
+        Outcome outcome = worker.runWhole(program);
+        worker.compare(outcome);
         return outcome;
     }
 

@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -63,7 +62,15 @@ public final class Sweep {
 
     private record Pending(Litmus.Case of, Job job) {}
 
-    private record Planned(Litmus.Case of, Variant variant, PreemptionPoints points) {}
+    private record Planned(Litmus.Case of, Variant variant, PreemptionPoints points) {
+        int sampleSize() {
+            return points.complete() ? SAMPLE : BLIND_SAMPLE;
+        }
+
+        IntStream sample(boolean exhaustive) {
+            return points.second(exhaustive ? Integer.MAX_VALUE : sampleSize());
+        }
+    }
 
     /** As a job, so that a journal spares its boots too. */
     record Profiling(Variant variant) implements Job {
@@ -108,18 +115,12 @@ public final class Sweep {
         for (int i = 0; i < cases.size() && !listener.requested(); i++) {
             listener.at("preparing case " + (i + 1) + " of " + cases.size(), 0, 0);
             Litmus.Case one = cases.get(i);
-            injections(one)
-                    .forEach(program -> plan(
-                            one, program, variant -> plain.add(new Pending(one, new Schedules(variant, List.of())))));
+            injections(one).forEach(program -> plan(one, program, plain));
         }
         runner.close();
-        ToIntFunction<Planned> limit =
-                race -> exhaustive ? Integer.MAX_VALUE : race.points.complete() ? SAMPLE : BLIND_SAMPLE;
-        planned = plain.size()
-                + races.stream()
-                        .mapToLong(race -> race.points.first().count()
-                                + race.points.second(limit.applyAsInt(race)).count())
-                        .sum();
+        planned = plain.size();
+        races.forEach(race ->
+                planned += race.points.first().count() + race.sample(exhaustive).count());
         plain.forEach(this::submit);
         races.forEach(race -> submit(race.of, race.variant, race.points.first()));
         finished = "no sweep finished";
@@ -130,16 +131,14 @@ public final class Sweep {
                             ? "swept the unlocks; shared accesses need --linux"
                             : "swept only some shared accesses, since a call sleeps or makes too many";
         }
-        races.forEach(race -> submit(race.of, race.variant, race.points.second(limit.applyAsInt(race))));
+        races.forEach(race -> submit(race.of, race.variant, race.sample(exhaustive)));
         if (drain()) {
-            finished = races.stream().allMatch(race -> race.points.end() <= limit.applyAsInt(race))
+            long instructions =
+                    races.stream().mapToLong(race -> race.points.end()).sum();
+            finished = exhaustive || races.stream().allMatch(race -> race.points.end() <= race.sampleSize())
                     ? "swept every instruction"
-                    : finished + "; sampled the "
-                            + Phrases.count(
-                                    races.stream()
-                                            .mapToLong(race -> race.points.end())
-                                            .sum(),
-                                    "instruction") + ", which --exhaustive sweeps";
+                    : finished + "; sampled the " + Phrases.count(instructions, "instruction")
+                            + ", which --exhaustive sweeps";
         }
     }
 
@@ -166,7 +165,8 @@ public final class Sweep {
         return programs;
     }
 
-    private void plan(Litmus.Case one, Program program, Consumer<Variant> plain) {
+    private void plan(Litmus.Case one, Program program, List<Pending> jobs) {
+        Consumer<Variant> plain = variant -> jobs.add(new Pending(one, new Schedules(variant, List.of())));
         List<Variant> variants = one.preempted() == Litmus.NO_CALL
                 ? List.of(Variant.asWritten(program))
                 : variants(program, one.preempted());
@@ -280,11 +280,7 @@ public final class Sweep {
 
     /** A disturbance would move a race or an injected failure, so the case runs without them. */
     private Set<String> unsteady(Litmus.Case one) {
-        Program plain = Variant.inSequence(new Program(
-                one.program().setup(),
-                one.program().calls().stream()
-                        .map(call -> call.with(Arg.FAIL_NTH, 0))
-                        .toList()));
+        Program plain = Variant.inSequence(one.program().map(call -> call.with(Arg.FAIL_NTH, 0)));
         List<Outcome> outcomes = new ArrayList<>(List.of(runner.run(plain)));
         Comparison.DISTURBANCES.forEach(
                 by -> outcomes.add(runner.run(List.of(by.earlier(plain.setup())), by.delay(plain), false)));

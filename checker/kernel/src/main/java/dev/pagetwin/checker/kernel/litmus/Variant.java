@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record Variant(Program program, List<Integer> numbers, int preempted) {
     /** The program, unchecked if the specification leaves a race of it open. Null if the executor cannot run it. */
     static @Nullable Program runnable(Program program) {
-        return Stream.of(program, new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()))
+        return Stream.of(program, program.unchecked())
                 .filter(one -> one.defined().equals(one))
                 .findFirst()
                 .orElse(null);
@@ -45,16 +45,9 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
 
     /** The calls one after the other. */
     static Program inSequence(Program program) {
-        return new Program(
-                program.setup(),
-                program.calls().stream()
-                        .map(call -> call.has(Arg.KILL)
-                                ? call
-                                : call.with(Arg.RACE, 0)
-                                        .with(Arg.DELAY, 0)
-                                        .with(Arg.RESUME, 0)
-                                        .with(Arg.RESUME_FLUSH, 0))
-                        .toList());
+        return program.map(call -> call.has(Arg.KILL)
+                ? call
+                : call.with(Arg.RACE, 0).with(Arg.DELAY, 0).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
     }
 
     /**
@@ -104,7 +97,7 @@ record Variant(Program program, List<Integer> numbers, int preempted) {
 
     /** The calls before the preempted one. */
     Program path() {
-        return new Program(program.setup(), program.calls().subList(0, preempted));
+        return program.first(preempted);
     }
 
     Program at(int delay) {

@@ -97,7 +97,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
                 .distinct()
                 .forEach(page -> page.facts().forEach(add));
         if (call.is(Arg.VIEW, "process") || call.is(Arg.VIEW, "file")) {
-            Behaviour.of(new Program(program.setup(), program.calls().subList(0, number)), trace, number, Map.of())
+            Behaviour.of(program.first(number), trace, number, Map.of())
                     .values()
                     .forEach((one, value) -> add.accept(
                             one.name().replace(' ', '-'),

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /** The VMAs of the test range in {@code /proc/PID/smaps}: see proc_pid_smaps(5). */
 final class Smaps {
@@ -42,12 +41,9 @@ final class Smaps {
             }
         }
         fields.values().removeIf(all -> all.stream().allMatch(value -> value.equals("0 kB") || value.equals("0")));
-        return fields.entrySet().stream()
-                .collect(Collectors.toMap(
-                        Map.Entry::getKey,
-                        field -> String.join(" / ", field.getValue()),
-                        (one, same) -> one,
-                        LinkedHashMap::new));
+        Map<String, String> joined = new LinkedHashMap<>();
+        fields.forEach((name, values) -> joined.put(name, String.join(" / ", values)));
+        return joined;
     }
 
     private static long hex(String text) {

@@ -209,14 +209,7 @@ public record Outcome(
     }
 
     Outcome alsoFailing(List<Failure> more) {
-        return more.isEmpty()
-                ? this
-                : new Outcome(
-                        program,
-                        trace,
-                        judged,
-                        Stream.concat(failures.stream(), more.stream()).toList(),
-                        null,
-                        monitoring);
+        List<Failure> all = Stream.concat(failures.stream(), more.stream()).toList();
+        return more.isEmpty() ? this : new Outcome(program, trace, judged, all, null, monitoring);
     }
 }

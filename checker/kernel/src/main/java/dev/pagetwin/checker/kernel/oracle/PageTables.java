@@ -18,8 +18,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The page tables of one process after a step. Their format is the architecture's, so no kernel symbol is needed. */
-public final class PageTables {
+/**
+ * The page tables of one process after a step. Their format is the architecture's, so no kernel symbol is needed.
+ *
+ * @param descriptors one for each base page under test
+ * @param pageSize in bytes
+ */
+public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
     private static final long PAGE = 3;
     private static final long CONTIGUOUS = 1L << 52;
 
@@ -50,21 +55,9 @@ public final class PageTables {
         }
     }
 
-    private final long[] descriptors;
-    private final Memory memory;
-    private final int mm;
-    private final int pageSize;
-
     /** Of a program's page, in base pages. */
-    private final int order;
-
-    /** There is a descriptor for each base page under test. {@code pageSize} is in bytes. */
-    PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
-        this.descriptors = descriptors;
-        this.memory = memory;
-        this.mm = mm;
-        this.pageSize = pageSize;
-        this.order = memory.setup().get(Arg.HUGETLB);
+    private int order() {
+        return memory.setup().get(Arg.HUGETLB);
     }
 
     /** Whether a descriptor is a valid PTE with the contiguous bit. */
@@ -76,15 +69,15 @@ public final class PageTables {
     @Nullable
     Failure check(int call, Consumer<String> reached) {
         int size = Capabilities.blockPages(pageSize);
-        int below = memory.setup().get(Arg.BELOW) << order;
-        int end = Math.min(descriptors.length, memory.pages() << order);
+        int below = memory.setup().get(Arg.BELOW) << order();
+        int end = Math.min(descriptors.length, memory.pages() << order());
         int unchecked = 0;
         // Only the rule for hugetlb applies to a program whose VMAs are not known.
         for (int i = 0; i < end && !memory.unchecked(); i++) {
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
-            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, i >> order));
+            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, i >> order()));
             if (wrong != null) {
-                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order) + ": " + wrong);
+                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + (i >> order()) + ": " + wrong);
             }
             if (i >= unchecked && contiguous(descriptors[i])) {
                 int first = i - Math.floorMod(i - below, size);
@@ -92,19 +85,19 @@ public final class PageTables {
                 // A wide mapping goes on beyond the end.
                 ContpteRule broken = broken(first, Math.min(unchecked, end), reached);
                 if (broken != null) {
-                    String message = "page " + (i >> order) + " has PTE_CONT. " + broken.sentence();
+                    String message = "page " + (i >> order()) + " has PTE_CONT. " + broken.sentence();
                     return new Failure(Failure.Kind.INVARIANT, broken.title(), call, message, "", null, 0);
                 }
             }
         }
-        return order == 0 ? null : checkHugetlb(end >> order, call, reached);
+        return order() == 0 ? null : checkHugetlb(end >> order(), call, reached);
     }
 
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
         for (int page = 0; page < pages; page++) {
-            if (HugetlbRule.applies(descriptors[page << order])) {
+            if (HugetlbRule.applies(descriptors[page << order()])) {
                 reached.accept(HugetlbRule.TITLE);
-                if (!HugetlbRule.holds(descriptors, page << order, 1 << order)) {
+                if (!HugetlbRule.holds(descriptors, page << order(), 1 << order())) {
                     String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
                     return new Failure(Failure.Kind.INVARIANT, HugetlbRule.TITLE, call, message, "", null, 0);
                 }
@@ -171,11 +164,14 @@ public final class PageTables {
     /** Null unless the call can read that page through these tables. */
     private @Nullable Source source(Call next, int page) {
         int va = next.va() + page;
-        if (next.mm() != mm || !next.type().takes(Arg.VA) || next.has(Arg.RACE) || va << order >= descriptors.length) {
+        if (next.mm() != mm
+                || !next.type().takes(Arg.VA)
+                || next.has(Arg.RACE)
+                || va << order() >= descriptors.length) {
             return null;
         }
         Vma vma = memory.vma(mm, va);
-        long descriptor = descriptors[va << order];
+        long descriptor = descriptors[va << order()];
         if (!vma.permits(Vma.Flag.READ)) {
             return null;
         }

@@ -211,14 +211,13 @@ public final class Runner implements AutoCloseable {
      */
     public Outcome resume(Program program, boolean unchecked) {
         Trace trace = vm().runTo(program, program.calls().size(), false);
-        return judged(
-                unchecked ? new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()) : program, trace);
+        return judged(unchecked ? program.unchecked() : program, trace);
     }
 
     /** As {@link #resume}, with the timing of each call in the trace. Only crashes count. */
     public Outcome profile(Program program) {
         Trace trace = vm().runTo(program, program.calls().size(), true);
-        return judged(new Program(program.setup().with(Arg.UNCHECKED, true), program.calls()), trace);
+        return judged(program.unchecked(), trace);
     }
 
     private Outcome judged(Program program, Trace trace) {

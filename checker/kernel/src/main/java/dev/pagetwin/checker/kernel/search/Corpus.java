@@ -232,7 +232,7 @@ public final class Corpus {
         return 3 * stepsAtNewPath > 2 * total.statistics().get(Statistics.STEPS);
     }
 
-    /** Whether the way to a state may show a security bug. */
+    /** Whether the calls that lead to a state may show a security bug. */
     public boolean isPrivate(State state) {
         return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
     }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.KernelFunction;
 import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.state.StartState;
+import dev.pagetwin.checker.kernel.state.StartStates;
 import dev.pagetwin.checker.kernel.state.State;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.vm.Code;
@@ -77,13 +78,13 @@ public record Index(
         private record Candidate(State after, boolean idle, long cost, BitSet traits) {
             /** A plain call that the specification judges is worth more than any saving, and only that has traits. */
             static Candidate of(Transition one) {
-                long flaws = (one.idle() ? 4 : 0)
+                long penalty = (one.idle() ? 4 : 0)
                         + (one.move().injected() ? 2 : 0)
                         + (one.program().uses(Arg.UNCHECKED) ? 1 : 0);
                 BitSet traits = new BitSet();
-                one.from().start().values().forEach(value -> traits.set(value.id(), flaws == 0));
-                traits.set(Dimension.VALUES.size() + one.move().type().ordinal(), flaws == 0);
-                long cost = (flaws << Integer.SIZE) + one.steps() + one.size();
+                one.from().start().values().forEach(value -> traits.set(value.id(), penalty == 0));
+                traits.set(Dimension.VALUES.size() + one.move().type().ordinal(), penalty == 0);
+                long cost = (penalty << Integer.SIZE) + one.steps() + one.size();
                 return new Candidate(one.from().then(one.move()), one.idle(), cost, traits);
             }
         }

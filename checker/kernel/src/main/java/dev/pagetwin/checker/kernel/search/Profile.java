@@ -19,18 +19,18 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
     private static final int LOCKING = 300;
 
     public boolean runsPatch() {
-        return points.stream().anyMatch(Trace.Point::marked);
+        return points.stream().anyMatch(Trace.Point::inPatch);
     }
 
     /** A moment just before some changed code, or before the lock that it holds, so that it finds what another thread has done. */
     public int drawBeforePatch(Dice dice) {
-        List<Trace.Point> changed = points.stream().filter(Trace.Point::marked).toList();
+        List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         return changed.isEmpty() ? draw(dice) : dice.of(changed).delay() - dice.below(dice.oneIn(4) ? NEAR : LOCKING);
     }
 
     /** A moment for an interrupt. Each is possible, but those near changed code and after an unlock are more likely. */
     public int draw(Dice dice) {
-        List<Trace.Point> changed = points.stream().filter(Trace.Point::marked).toList();
+        List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {
             int distance = dice.oneIn(2) ? dice.logarithmic(NEAR) : dice.below(NEAR);
             return Math.max(0, dice.of(changed).delay() + dice.of(-1, -1, 1) * distance);

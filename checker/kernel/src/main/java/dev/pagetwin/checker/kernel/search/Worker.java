@@ -125,6 +125,21 @@ public final class Worker implements Stop {
         }
     }
 
+    /** Runs a whole program on the kernel under test, and counts its checks. */
+    public Outcome runWhole(Program program) {
+        Outcome outcome = tested.runner().run(program);
+        result.statistics().addChecks(outcome);
+        return outcome;
+    }
+
+    /** Runs a whole program on the base too, if it may have a regression. */
+    public void compare(Outcome ours) {
+        Subject theirs = base;
+        if (theirs != null && Regression.possible(ours, 1)) {
+            compare(ours, theirs.runner().run(ours.program()));
+        }
+    }
+
     /** Reports a call that works only on the base, if there is one. */
     public void compare(Outcome ours, Outcome theirs) {
         count(Statistics.CHECKED_FOR_REGRESSIONS, 1);

@@ -159,10 +159,10 @@ public final class Races implements Strategy {
         }
 
         private boolean runsIn(Worker worker, State from, AddressSpace space, Call own) {
-            Move rival = REVOKERS.contains(own.type())
+            Move racing = REVOKERS.contains(own.type())
                     ? Move.of(Call.of(CallType.RECLAIM), Part.WHOLE)
                     : Move.of(Call.of(CallType.DONTNEED), Part.TAIL);
-            Call other = Sample.single(space.place(rival.with(Arg.MM, own.mm())), 1);
+            Call other = Sample.single(space.place(racing.with(Arg.MM, own.mm())), 1);
             Race race = Race.of(space, 2, List.of(own, other));
             Profile first = race == null ? null : worker.profile(race.path(), own);
             boolean given =

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.Promise;
 import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.kernel.oracle.Regression;
 import dev.pagetwin.checker.kernel.search.Agenda;
 import dev.pagetwin.checker.kernel.search.Budget;
 import dev.pagetwin.checker.kernel.search.Corpus;
@@ -14,7 +13,6 @@ import dev.pagetwin.checker.kernel.search.JobResult;
 import dev.pagetwin.checker.kernel.search.LeakCheck;
 import dev.pagetwin.checker.kernel.search.Statistics;
 import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.kernel.search.Subject;
 import dev.pagetwin.checker.kernel.search.Worker;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Dimension;
@@ -47,7 +45,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * patch changes one of its files, or if one trial of it runs changed code that nothing else has.
  */
 public final class SlowPaths implements Strategy {
-
     private static final int GIGANTIC_PER_JOB = 8;
     private static final String RESUMED = Statistics.PROMISE + Feature.HIBERNATION;
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
@@ -193,10 +190,7 @@ public final class SlowPaths implements Strategy {
         }
 
         private void finish(Worker worker, Outcome ours) {
-            Subject base = worker.base();
-            if (base != null && Regression.possible(ours, 1)) {
-                worker.compare(ours, base.runner().run(ours.program()));
-            }
+            worker.compare(ours);
             Trace.Completion done =
                     ours.trace().completion(ours.program().calls().indexOf(HIBERNATE) + 1);
             boolean resumed = ours.program().calls().contains(HIBERNATE)
@@ -210,8 +204,7 @@ public final class SlowPaths implements Strategy {
         }
 
         private static Outcome once(Worker worker, Program program) {
-            Outcome outcome = worker.tested().runner().run(program);
-            worker.result().statistics().addChecks(outcome);
+            Outcome outcome = worker.runWhole(program);
             worker.report(List.of(), outcome, null);
             return outcome;
         }

@@ -6,12 +6,18 @@ import dev.pagetwin.spec.syscall.Observation;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** A {@code struct check} of reproducer.h: what a call has to observe in some granules of some of its pages. */
-record Check(int call, Seen field, int firstPage, int lastPage, int first, int last, Rule rule, List<Long> values) {
+record Check(int call, Seen field, Span pages, Span granules, Rule rule, List<Long> values) {
+    /** Both ends are inclusive. */
+    record Span(int first, int last) {
+        static Span of(int one) {
+            return new Span(one, one);
+        }
+    }
+
     enum Seen {
         DATA,
         TAG,
@@ -39,10 +45,8 @@ record Check(int call, Seen field, int firstPage, int lastPage, int first, int l
         return new Check(
                 index,
                 field,
-                value.page(),
-                value.page(),
-                value.granule(),
-                value.granule(),
+                Span.of(value.page()),
+                Span.of(value.granule()),
                 complete ? Rule.ONE_OF : Rule.NONE_OF,
                 complete
                         ? value.allowed()
@@ -67,16 +71,9 @@ record Check(int call, Seen field, int firstPage, int lastPage, int first, int l
     }
 
     String row() {
-        return String.format(
-                Locale.ROOT,
-                "\t{ %d, SEEN_%s, %d, %d, %d, %d, %s, VALUES(%s) },\n",
-                call,
-                field,
-                firstPage,
-                lastPage,
-                first,
-                last,
-                rule,
-                values.stream().map(value -> name(field, value, "FAULT_")).collect(Collectors.joining(", ")));
+        String bounds = pages.first + ", " + pages.last + ", " + granules.first + ", " + granules.last;
+        String names =
+                values.stream().map(value -> name(field, value, "FAULT_")).collect(Collectors.joining(", "));
+        return "\t{ %s, SEEN_%s, %s, %s, VALUES(%s) },\n".formatted(call, field, bounds, rule, names);
     }
 }

@@ -25,8 +25,10 @@ import java.util.stream.IntStream;
  * checked alone: that is weaker than the oracle, and never stricter.
  */
 final class Expectations {
+    private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
+
     /** Consecutive pages or granules with the same value. */
-    private record Span<T>(int first, int last, T value) {}
+    private record Run<T>(Check.Span span, T value) {}
 
     private Expectations() {}
 
@@ -39,12 +41,10 @@ final class Expectations {
             List<Observation.Fault> faults = IntStream.range(0, call.type().access() ? call.len() : 0)
                     .mapToObj(page -> fault(memory, call, page))
                     .toList();
-            for (Span<Observation.Fault> pages : spans(0, faults.size(), faults::get)) {
+            for (Run<Observation.Fault> pages : runs(0, faults.size(), faults::get)) {
                 Check.Rule rule = pages.value() == Observation.Fault.NONE ? Check.Rule.ONE_OF : Check.Rule.NONE_OF;
-                int granule = call.get(Arg.GRANULE);
-                checks.add(new Check(
-                        index, Check.Seen.FAULT, pages.first(), pages.last(), granule, granule, rule, List.of((long)
-                                Observation.Fault.NONE.ordinal())));
+                Check.Span granule = Check.Span.of(call.get(Arg.GRANULE));
+                checks.add(new Check(index, Check.Seen.FAULT, pages.span, granule, rule, NO_FAULT));
             }
             if (CallTable.row(call.type()).has(CallRow.Flag.READS_DATA)) {
                 checks.addAll(reads(memory, index, call, Content.Field.DATA));
@@ -90,37 +90,29 @@ final class Expectations {
                 ? Set.of(Content.ZERO)
                 : memory.contents(call.mm(), call.va() + page);
         List<Check> checks = new ArrayList<>();
-        for (Span<Set<Content>> pages : spans(0, call.len(), visible)) {
+        for (Run<Set<Content>> pages : runs(0, call.len(), visible)) {
             IntFunction<List<Long>> allowed = granule -> pages.value().stream()
                     .map(content -> (long) content.get(field, granule))
                     .distinct()
                     .sorted()
                     .toList();
-            for (Span<List<Long>> granules : spans(call.get(Arg.GRANULE), count, allowed)) {
-                checks.add(new Check(
-                        index,
-                        seen,
-                        pages.first(),
-                        pages.last(),
-                        granules.first(),
-                        granules.last(),
-                        Check.Rule.ONE_OF,
-                        granules.value()));
+            for (Run<List<Long>> granules : runs(call.get(Arg.GRANULE), count, allowed)) {
+                checks.add(new Check(index, seen, pages.span, granules.span, Check.Rule.ONE_OF, granules.value()));
             }
         }
         return checks;
     }
 
-    private static <T extends Object> List<Span<T>> spans(int from, int count, IntFunction<T> valueAt) {
-        List<Span<T>> spans = new ArrayList<>();
+    private static <T extends Object> List<Run<T>> runs(int from, int count, IntFunction<T> valueAt) {
+        List<Run<T>> runs = new ArrayList<>();
         for (int at = from; at < from + count; ) {
             int first = at++;
             T value = valueAt.apply(first);
             while (at < from + count && value.equals(valueAt.apply(at))) {
                 at++;
             }
-            spans.add(new Span<>(first, at - 1, value));
+            runs.add(new Run<>(new Check.Span(first, at - 1), value));
         }
-        return spans;
+        return runs;
     }
 }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.kernel.text;
 
+import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.target.Output;
@@ -13,9 +14,14 @@ import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Step;
 import dev.pagetwin.spec.syscall.Violation;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 
 /** A kernel counterexample as plain text that fits in a mail. */
 public final class KernelCexText {
@@ -53,13 +59,24 @@ public final class KernelCexText {
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : "FAIL: ", failure.text()));
         failure.detail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(List.of("", "Legend:"));
-        Legend.of(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
+        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
         if (failure.sensitive()) {
             lines.add("");
             lines.addAll(wrap("", SENSITIVE));
         }
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
         return lines;
+    }
+
+    /** The calls and arguments that a program uses, with their meanings. */
+    public static Map<String, String> legend(Program program) {
+        Set<String> used = new HashSet<>(List.of(program.toString().split("(?<==)\\S+\\s*|\\s+")));
+        Map<String, String> legend = new LinkedHashMap<>();
+        CallTable.rows().forEach(row -> legend.put(row.type().text(), row.meaning()));
+        Stream.of(Arg.values()).forEach(arg -> legend.put(arg.text() + "=", arg.meaning()));
+        legend.keySet().retainAll(used);
+        legend.put("granule", "16 bytes with one MTE tag; a page has 256 under test");
+        return legend;
     }
 
     public static String title(KernelCex cex) {

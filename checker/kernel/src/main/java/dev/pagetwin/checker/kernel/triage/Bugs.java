@@ -66,7 +66,7 @@ public final class Bugs {
         if (judge.isCache(raw)) {
             return null;
         }
-        Judgement.Known known = judge.screen(raw);
+        Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
             // Its program is not shrunk, so its traits mean nothing.
             return merged(new Bug(Signature.of(raw.failure()), known, 1));

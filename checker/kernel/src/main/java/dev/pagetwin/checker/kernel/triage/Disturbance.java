@@ -5,7 +5,7 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
-import java.util.stream.Stream;
+import java.util.List;
 
 /**
  * Changes when a program runs and which page frames it gets, as any harmless patch does.
@@ -23,10 +23,7 @@ public record Disturbance(int micros, int pages) {
 
     /** The program with a sleep as its first call, and with longer waits. */
     public Program delay(Program program) {
-        return new Program(
-                program.setup(),
-                Stream.concat(Stream.of(Call.of(CallType.SLEEP)), program.calls().stream())
-                        .map(call -> call.with(Arg.WAIT, call.get(Arg.WAIT) + micros))
-                        .toList());
+        Program sleeping = new Program(program.setup(), List.of(Call.of(CallType.SLEEP))).then(program.calls());
+        return sleeping.map(call -> call.with(Arg.WAIT, call.get(Arg.WAIT) + micros));
     }
 }

@@ -65,7 +65,7 @@ public final class Judge {
     }
 
     /** A cheap first look, which needs no run of the kernel under test. Null if {@link #judge} has to decide. */
-    public @Nullable Known screen(Finding raw) {
+    public @Nullable Known alreadyKnown(Finding raw) {
         if (base == null) {
             return excusesAll(raw.failure()) ? new Known(raw, Rule.BASELINE) : null;
         }
@@ -172,7 +172,7 @@ public final class Judge {
             return new Unconfirmed(finding, Reason.BASE_FAILS_LATER);
         }
         return seen(finding) && ours.source().inKernel()
-                ? new Unconfirmed(finding, Reason.NEW_WAY_TO_KNOWN_CRASH)
+                ? new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH)
                 : unlessInterrupted(new New(finding));
     }
 

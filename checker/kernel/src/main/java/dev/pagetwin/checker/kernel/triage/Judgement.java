@@ -60,7 +60,7 @@ public sealed interface Judgement {
         BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),
         MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
         /** It may be the patch's fault or not, and the program must stay private. */
-        NEW_WAY_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
+        NEW_PATH_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
 
         private final String text;
 

@@ -121,11 +121,10 @@ public final class Timing {
         return outwards(times)
                 .boxed()
                 .flatMap(time -> outwards(numbers)
-                        .mapToObj(number -> calls.stream()
+                        .mapToObj(number -> finding.program()
                                 .map(call -> moved(moved(call, Arg.FAIL_NTH, number), Arg.DELAY, time * COMMON_STEP))
-                                .map(call -> moved(call, Arg.RESUME, time * COMMON_STEP))
-                                .toList()))
-                .map(moved -> finding.with(new Program(finding.program().setup(), moved)));
+                                .map(call -> moved(call, Arg.RESUME, time * COMMON_STEP))))
+                .map(finding::with);
     }
 
     /** 0, 1, -1, 2, -2 and so on. */

@@ -47,7 +47,7 @@ public final class Protocol {
     /** In place of a file's path: the plugin answers with the number of the kernel's own page tables. */
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
-    /** In place of a block's count: it stands for this outcome of the marked branch at its start. */
+    /** In place of a block's count: it stands for this outcome of the changed branch at its start. */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
@@ -256,17 +256,17 @@ public final class Protocol {
                                 + Stream.of(CallType.values())
                                         .takeWhile(type -> !type.invisible())
                                         .count())));
-        text.append(enumeration("CALL_", Stream.of(CallType.values()).map(Enum::name)));
-        text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values()).map(Enum::name)));
-        text.append(enumeration("EFFECT_", Stream.of(ThreadAbi.Effect.values()).map(Enum::name)));
-        text.append(enumeration("REQUEST_", Stream.of(Request.values()).map(Enum::name)));
-        text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values()).map(Enum::name)));
-        text.append(enumeration("MESSAGE_", Stream.of(Message.values()).map(Enum::name)));
-        text.append(enumeration("HOOK_", Stream.of(Hooks.Kind.values()).map(Enum::name)));
-        text.append(enumeration("EVENT_", Stream.of(Event.values()).map(Enum::name)));
+        text.append(enumeration("CALL_", Stream.of(CallType.values())));
+        text.append(enumeration("FAULT_", Stream.of(Observation.Fault.values())));
+        text.append(enumeration("EFFECT_", Stream.of(ThreadAbi.Effect.values())));
+        text.append(enumeration("REQUEST_", Stream.of(Request.values())));
+        text.append(enumeration("SNAPSHOT_", Stream.of(Snapshot.values())));
+        text.append(enumeration("MESSAGE_", Stream.of(Message.values())));
+        text.append(enumeration("HOOK_", Stream.of(Hooks.Kind.values())));
+        text.append(enumeration("EVENT_", Stream.of(Event.values())));
         text.append(enumeration("LAYOUT_", Stream.concat(Layout.names(), Stream.of("VALUES"))));
-        text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values()).map(Enum::name)));
-        text.append(enumeration("SLOT_", Stream.of(GuestState.Use.values()).map(Enum::name)));
+        text.append(enumeration("FRAME_", Stream.of(GuestState.Flag.values())));
+        text.append(enumeration("SLOT_", Stream.of(GuestState.Use.values())));
         StringJoiner fields = new StringJoiner(", ", "struct call { int type, ", "; };\n");
         for (Arg arg : ARGS) {
             fields.add(arg.name().toLowerCase(Locale.ROOT));
@@ -278,8 +278,8 @@ public final class Protocol {
         return text.append(fields).append(STRUCTS).toString();
     }
 
-    private static String enumeration(String prefix, Stream<String> names) {
-        return names.map(name -> prefix + name.toUpperCase(Locale.ROOT))
+    private static String enumeration(String prefix, Stream<?> names) {
+        return names.map(name -> prefix + String.valueOf(name).toUpperCase(Locale.ROOT))
                 .collect(Collectors.joining(", ", "enum { ", " };\n"));
     }
 

@@ -31,15 +31,15 @@ public final class Trace {
     }
 
     /**
-     * A moment at which a lock was dropped or marked code ran.
+     * A moment at which a lock was dropped or changed code ran.
      *
      * @param delay in instructions from the start of the call
-     * @param mark the marked instruction, or 0
+     * @param instruction the changed instruction, or 0
      * @param context a hash of the innermost frames of the kernel stack
      */
-    public record Point(int delay, int mark, int context) {
-        public boolean marked() {
-            return mark != 0;
+    public record Point(int delay, int instruction, int context) {
+        public boolean inPatch() {
+            return instruction != 0;
         }
     }
 
@@ -63,7 +63,7 @@ public final class Trace {
      */
     public record Cost(long instructions, long invalidations, long interrupts) {}
 
-    /** One way in which a conditional branch among the marked instructions has gone. */
+    /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
 
     /** Blocks of kernel code that had not run since the request began. */
@@ -201,11 +201,7 @@ public final class Trace {
         BitSet ran = coverage;
         if (ran == null) {
             ran = new BitSet();
-            for (Reached some : reached) {
-                for (long block : some.blocks()) {
-                    ran.set(start(block), end(block));
-                }
-            }
+            add(reached, ran);
             coverage = ran;
         }
         return ran;
@@ -213,8 +209,12 @@ public final class Trace {
 
     /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
     public boolean addCoverageTo(BitSet ran) {
+        return add(sincePause(), ran);
+    }
+
+    private static boolean add(List<Reached> all, BitSet ran) {
         boolean added = false;
-        for (Reached some : sincePause()) {
+        for (Reached some : all) {
             for (long block : some.blocks()) {
                 if (ran.nextClearBit(start(block)) < end(block)) {
                     ran.set(start(block), end(block));
@@ -229,7 +229,7 @@ public final class Trace {
         return reached.subList(earlierReached, reached.size());
     }
 
-    /** The outcomes of marked branches since the last pause. */
+    /** The outcomes of changed branches since the last pause. */
     public List<Branch> branches() {
         return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.cex.Resource;
 import dev.pagetwin.checker.kernel.calls.CallRow.Condition;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
@@ -69,7 +70,7 @@ class CallTableTest {
     @Test
     void aCallNeedsTheFeaturesOfItsRow() {
         Feature guards = Feature.named("guard regions");
-        Capabilities kernel = new Capabilities("test", 4096, Map.of(), true).without(guards, "too old");
+        Capabilities kernel = FakeSearch.without(FakeSearch.FEATURES, guards, "too old");
         assertThat(kernel.lacks(Program.parse("setup; madvise.guard-remove"))).isSameAs(guards);
         assertThat(kernel.lacks(Program.parse("setup; madvise.free"))).isNull();
     }

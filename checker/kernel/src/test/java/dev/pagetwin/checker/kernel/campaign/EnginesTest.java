@@ -173,7 +173,10 @@ class EnginesTest {
 
     private Campaign campaign(String parameters) {
         return new Campaign(
-                vm.withParameters(parameters), null, FEATURES.without(Feature.BRD, "absent"), KERNELS.patch());
+                vm.withParameters(parameters),
+                null,
+                FakeSearch.without(FEATURES, Feature.BRD, "absent"),
+                KERNELS.patch());
     }
 
     private Store store() {

@@ -130,7 +130,7 @@ class BlameTest {
     }
 
     @Property(seed = "1", tries = 3)
-    void aSmallLeakShowsBesideALargeOneOfTheSameGauge(@ForAll int seed) {
+    void aSmallLeakShowsBesideALargeOneOfTheSameLeakCounter(@ForAll int seed) {
         String base = "leak 4000 committed memory on mmap";
         Finding finding = blamed(base + "; leak 4 committed memory on mlock", base, seed);
         assertThat(finding.program().toString()).contains("mlock");

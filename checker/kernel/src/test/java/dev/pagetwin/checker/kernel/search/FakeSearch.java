@@ -3,6 +3,7 @@ package dev.pagetwin.checker.kernel.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.calls.Capabilities;
+import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.compare.Comparison;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.oracle.Runner;
@@ -33,6 +34,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,6 +70,13 @@ public final class FakeSearch implements Scheduler.Listener {
         this.corpus = new Corpus(kernels, false);
         this.bugs = new Bugs(judge, new Bugs.Listener() {});
         this.engine = new Engine.Threads(kernels, 1, Stop.NEVER);
+    }
+
+    /** Some capabilities with a feature turned off. */
+    public static Capabilities without(Capabilities kernel, Feature feature, String reason) {
+        Map<Feature, Capabilities.Reason> missing = new TreeMap<>(kernel.missing());
+        missing.putIfAbsent(feature, Capabilities.Reason.unavailable(reason));
+        return new Capabilities(kernel.release(), kernel.pageSize(), missing, kernel.countsSlabs());
     }
 
     public static FakeSearch of(String patched, String base, CallType... changed) {

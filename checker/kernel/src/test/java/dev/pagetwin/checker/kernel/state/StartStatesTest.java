@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.PromiseTest;
 import dev.pagetwin.checker.kernel.observe.PageState;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.state.Dimension.Value;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -112,7 +113,7 @@ public class StartStatesTest {
 
     @Test
     void aValueThatTheKernelLacksIsNamedAndNotUsed() {
-        StartStates valid = new StartStates(FEATURES.without(Feature.BRD, "none"));
+        StartStates valid = new StartStates(FakeSearch.without(FEATURES, Feature.BRD, "none"));
         Value brd = Dimension.value("swap=brd");
         assertThat(valid.unsupported()).containsExactly(Map.entry(brd, Feature.BRD));
         assertThat(valid.vary(StartState.DEFAULT, List.of(brd))).isNull();
@@ -120,7 +121,8 @@ public class StartStatesTest {
 
     @Test
     void aValueIsNotUsedWithASetupInWhichTheKernelLacksItsSteps() {
-        StartStates valid = new StartStates(FEATURES.without(Feature.named("KVM guests on hugetlb"), "none"));
+        StartStates valid =
+                new StartStates(FakeSearch.without(FEATURES, Feature.named("KVM guests on hugetlb"), "none"));
         List<Value> both = StartState.valuesIn("folio=hugetlb-pmd,guest=tagging");
         assertThat(VALID.vary(StartState.DEFAULT, both)).isNotNull();
         assertThat(valid.vary(StartState.DEFAULT, both)).isNull();

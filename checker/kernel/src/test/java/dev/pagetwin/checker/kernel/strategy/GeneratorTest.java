@@ -7,6 +7,7 @@ import dev.pagetwin.checker.kernel.calls.CallTable;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.PromiseTest;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.state.AddressSpace;
 import dev.pagetwin.checker.kernel.state.Dice;
 import dev.pagetwin.checker.kernel.state.StartStates;
@@ -70,7 +71,7 @@ class GeneratorTest {
     @ParameterizedTest
     @MethodSource("dev.pagetwin.checker.kernel.calls.CallTable#features")
     void aMissingFeatureIsNotUsed(Feature feature) {
-        Capabilities kernel = KERNEL.without(feature, "turned off");
+        Capabilities kernel = FakeSearch.without(KERNEL, feature, "turned off");
         assertThat(programs(kernel, 5, 8).map(kernel::lacks)).containsOnlyNulls();
     }
 }

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ class TranslatorTest {
 
     private static Capabilities kernel(int pageSize) {
         Capabilities all = new Capabilities("test", pageSize, Map.of(), true);
-        return pageSize == 4096 ? all : all.without(Feature.THP, "too large");
+        return pageSize == 4096 ? all : FakeSearch.without(all, Feature.THP, "too large");
     }
 
     private static Counterexample load(String name) throws Exception {
@@ -73,7 +74,7 @@ class TranslatorTest {
         assertThatThrownBy(() -> Translator.translate(load("mte/cow-map-forgets-pte-same"), kernel(4096)))
                 .hasMessageContaining("it races with step");
         assertThatThrownBy(() -> Translator.translate(
-                        load("contpte/set-keeps-cont"), kernel(4096).without(Feature.MTHP, "too old")))
+                        load("contpte/set-keeps-cont"), FakeSearch.without(kernel(4096), Feature.MTHP, "too old")))
                 .hasMessage("it needs mTHP: too old");
     }
 

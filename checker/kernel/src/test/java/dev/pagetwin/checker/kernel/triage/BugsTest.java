@@ -61,7 +61,7 @@ class BugsTest implements Bugs.Listener {
     }
 
     @Test
-    void reportsTheFirstGaugeThatTheBaseDoesNotLeak() {
+    void reportsTheFirstLeakCounterThatTheBaseDoesNotLeak() {
         String base = "leak pages on mlock";
         String patched = base + "; leak pins on mlock; leak committed memory on mlock";
         Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);

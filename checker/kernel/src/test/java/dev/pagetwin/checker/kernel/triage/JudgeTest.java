@@ -146,7 +146,7 @@ class JudgeTest {
                 runner(patched),
                 ALL_FEATURES,
                 runner(""),
-                marksOf(changed),
+                instructionsOf(changed),
                 List.of(Signature.parse(listed)),
                 Stop.NEVER);
         Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
@@ -166,7 +166,7 @@ class JudgeTest {
 
             @Override
             public BitSet changedCode() {
-                return marksOf(deleted);
+                return instructionsOf(deleted);
             }
         };
         List<Signature> listed = List.of(Signature.parse("lost data"));
@@ -174,13 +174,13 @@ class JudgeTest {
                 runner(patched),
                 ALL_FEATURES,
                 new Runner(new VmPool(base)),
-                marksOf(CallType.MREMAP),
+                instructionsOf(CallType.MREMAP),
                 listed,
                 Stop.NEVER);
         assertThat(judge.judge(finding(patched, PROGRAM), true)).isInstanceOf(known ? Known.class : New.class);
     }
 
-    private static BitSet marksOf(CallType changed) {
+    private static BitSet instructionsOf(CallType changed) {
         BitSet changedCode = new BitSet();
         changedCode.set(FakeVm.firstInstruction(changed));
         return changedCode;
@@ -256,11 +256,12 @@ class JudgeTest {
     void screensWithoutRunningTheKernelUnderTest() {
         String kernel = "warning f on mlock";
         Finding raw = finding(kernel, PROGRAM);
-        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").screen(raw)))
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").alreadyKnown(raw)))
                 .isEqualTo(Rule.BASELINE);
-        assertThat(rule(judge("", kernel, Stop.NEVER).screen(raw))).isEqualTo(Rule.SAME_ON_BASE);
-        assertThat(judge("", null, Stop.NEVER, "WARNING in g").screen(raw)).isNull();
-        assertThat(judge("", "", Stop.NEVER, "WARNING in f").screen(raw)).isNull();
+        assertThat(rule(judge("", kernel, Stop.NEVER).alreadyKnown(raw))).isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judge("", null, Stop.NEVER, "WARNING in g").alreadyKnown(raw))
+                .isNull();
+        assertThat(judge("", "", Stop.NEVER, "WARNING in f").alreadyKnown(raw)).isNull();
     }
 
     @ParameterizedTest
@@ -280,15 +281,15 @@ class JudgeTest {
     }
 
     @Test
-    void aNewWayToACrashOfTheBaseIsUnconfirmed() {
+    void aNewPathToACrashOfTheBaseIsUnconfirmed() {
         String base = "warning f on fork";
         String patched = base + "; warning f on mlock";
         Judge judge = judge(patched, base, Stop.NEVER);
         Finding raw = finding(patched, PROGRAM);
         assertThat(judge.judge(raw, true)).isInstanceOf(New.class);
-        assertThat(judge.screen(finding(base, Program.parse("setup; fork child=B"))))
+        assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; fork child=B"))))
                 .isNotNull();
-        assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_WAY_TO_KNOWN_CRASH);
+        assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
     }
 
     /** On the base, munlock hides the bug. On the patched kernel it does not. */
@@ -300,7 +301,12 @@ class JudgeTest {
     })
     void aCrashIsTheBasesIfItsShrunkProgramRunsNoChangedLine(String bug, CallType changed, String expected) {
         Judge judge = new Judge(
-                runner(bug), ALL_FEATURES, runner(bug + " unless munlock"), marksOf(changed), List.of(), Stop.NEVER);
+                runner(bug),
+                ALL_FEATURES,
+                runner(bug + " unless munlock"),
+                instructionsOf(changed),
+                List.of(),
+                Stop.NEVER);
         Program program = Program.parse("setup; mmap; munlock; mlock");
         assertThat(judge.judge(finding(bug, program), true).getClass().getSimpleName())
                 .isEqualTo(expected);

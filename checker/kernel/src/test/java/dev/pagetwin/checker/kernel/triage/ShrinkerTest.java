@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.vm.FakeVm;
 import dev.pagetwin.checker.stop.Stop;
@@ -100,7 +101,7 @@ class ShrinkerTest {
     @Test
     void usesNoFeatureThatTheKernelLacks() {
         String kernel = "leak pages on mlock";
-        Capabilities withoutZram = JudgeTest.ALL_FEATURES.without(Feature.ZRAM, "not configured");
+        Capabilities withoutZram = FakeSearch.without(JudgeTest.ALL_FEATURES, Feature.ZRAM, "not configured");
         Finding shrunk = Shrinker.shrink(
                 runner(kernel), withoutZram, Stop.NEVER, finding(kernel, PROGRAM), any -> true, any -> false);
         assertThat(shrunk.program()).isEqualTo(Program.parse("setup swap=loop; mmap; mlock"));

@@ -63,7 +63,7 @@ public record FakeKernel(List<SeededBug> bugs, int shift) implements Vm.Image {
     }
 
     /** Whether the {@link #window} lies in a changed line. */
-    boolean marksWindow() {
+    boolean windowIsInPatch() {
         return bugs.stream().anyMatch(bug -> bug.subject().equals(UNRECORDED));
     }
 

@@ -286,11 +286,11 @@ public final class FakeVm implements Vm {
         }
         if (profile) {
             // A point has the time at which its block ends.
-            long mark = kernel.marksWindow() ? (long) firstInstruction(call.type()) << Integer.SIZE | 1 : 0;
+            long changed = kernel.windowIsInPatch() ? (long) firstInstruction(call.type()) << Integer.SIZE | 1 : 0;
             answer.send(
                     Protocol.Message.POINT,
                     index,
-                    kernel.window() + mark,
+                    kernel.window() + changed,
                     call.type().ordinal());
         }
         if (profile && call.has(Arg.RACE) && call.get(Arg.DELAY) < FakeKernel.CALL_DURATION) {

@@ -81,7 +81,7 @@ public final class FakeVmServer implements AutoCloseable {
                 OutputStream out = Files.newOutputStream(guest.resolve("out"));
                 OutputStream err = Files.newOutputStream(guest.resolve("err"))) {
             DataInputStream requests = new DataInputStream(new BufferedInputStream(in));
-            block(requests); // the marks
+            block(requests); // the changed instructions
             FakeFiles files = new FakeFiles(Files.readString(guest.resolve("Image")), block(requests));
             new Plugin(new FakeVm(files.kernel()), files, requests, new BufferedOutputStream(out), err).run();
         } catch (EOFException killed) {

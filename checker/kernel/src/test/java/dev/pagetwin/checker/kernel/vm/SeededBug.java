@@ -75,7 +75,7 @@ public record SeededBug(
         LARGE_FOLIOS,
         /** The same, and their PTEs have the contiguous bit. */
         CONTPTE,
-        /** The type of the call has a marked branch, which is taken only then. This is no bug. */
+        /** The type of the call has a changed branch, which is taken only then. This is no bug. */
         BRANCH
     }
 

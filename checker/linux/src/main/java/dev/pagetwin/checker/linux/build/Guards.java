@@ -134,7 +134,7 @@ public final class Guards {
     }
 
     private static Formula ofEntry(List<String> makefile, String entry, boolean mayBePart) {
-        List<Formula> ways = new ArrayList<>();
+        List<Formula> rules = new ArrayList<>();
         List<Formula> all = new ArrayList<>();
         Deque<Formula> open = new ArrayDeque<>();
         String list = "";
@@ -148,16 +148,16 @@ public final class Guards {
             } else if (rule.matches()
                     && List.of(String.valueOf(rule.group(4)).split("\\s+")).contains(entry)) {
                 list = String.valueOf(rule.group(1));
-                List<Formula> way = new ArrayList<>(open);
-                way.add(named(String.valueOf(rule.group(2)), true));
-                way.add(mayBePart ? ofEntry(makefile, list + ".o", false) : Formula.TRUE);
-                ways.add(new Formula.All(way));
+                List<Formula> conditions = new ArrayList<>(open);
+                conditions.add(named(String.valueOf(rule.group(2)), true));
+                conditions.add(mayBePart ? ofEntry(makefile, list + ".o", false) : Formula.TRUE);
+                rules.add(new Formula.All(conditions));
             } else if (rule.matches() && list.equals(rule.group(1)) && ":=".equals(rule.group(3))) {
                 // The option replaces the list, as CONFIG_MMU does that with nommu.o.
                 all.add(named(String.valueOf(rule.group(2)), false));
             }
         }
-        all.add(ways.isEmpty() ? Formula.TRUE : new Formula.Any(ways));
+        all.add(rules.isEmpty() ? Formula.TRUE : new Formula.Any(rules));
         return new Formula.All(all);
     }
 

@@ -50,12 +50,12 @@ public final class Kconfig {
      *
      * @param dependencies those of its entry, which may follow it
      */
-    private record Way(boolean prompt, List<String> conditions, List<String> dependencies) {}
+    private record Property(boolean prompt, List<String> conditions, List<String> dependencies) {}
 
     private final Set<String> switches = new TreeSet<>();
     private final Set<String> choices = new HashSet<>();
     private final Map<String, String> definedIn = new HashMap<>();
-    private final Map<String, List<Way>> ways = new HashMap<>();
+    private final Map<String, List<Property>> properties = new HashMap<>();
     private final Set<String> sourced = new HashSet<>();
 
     static boolean isKconfig(String path) {
@@ -127,16 +127,17 @@ public final class Kconfig {
             switches.add(name);
         }
         if (keyword.equals("select")) {
-            ways("CONFIG_" + value).add(new Way(false, List.of(name.replace("CONFIG_", ""), condition), List.of()));
+            properties("CONFIG_" + value)
+                    .add(new Property(false, List.of(name.replace("CONFIG_", ""), condition), List.of()));
         } else if (keyword.startsWith("def")) {
-            ways(name).add(new Way(false, List.of(value, condition), needs));
+            properties(name).add(new Property(false, List.of(value, condition), needs));
         } else if (!value.isEmpty() && List.of("bool", "tristate", "prompt").contains(keyword)) {
-            ways(name).add(new Way(true, List.of(condition), needs));
+            properties(name).add(new Property(true, List.of(condition), needs));
         }
     }
 
-    private List<Way> ways(String option) {
-        return ways.computeIfAbsent(option, any -> new ArrayList<>());
+    private List<Property> properties(String option) {
+        return properties.computeIfAbsent(option, any -> new ArrayList<>());
     }
 
     /** The lines without comments and help texts. */
@@ -209,7 +210,7 @@ public final class Kconfig {
         if (!literal.on() || !option.startsWith("CONFIG_")) {
             return ALWAYS.contains(option) ? Optional.empty() : Optional.of(Set.of());
         }
-        boolean prompt = ways(option).stream().anyMatch(Way::prompt);
+        boolean prompt = properties(option).stream().anyMatch(Property::prompt);
         // The entry also ends a cycle. COMPILE_TEST only lets the drivers of other machines in.
         if (known.putIfAbsent(option, Optional.empty()) == null
                 && !option.equals("CONFIG_COMPILE_TEST")
@@ -225,9 +226,9 @@ public final class Kconfig {
     }
 
     private Formula any(String option, boolean prompt) {
-        return new Formula.Any(ways(option).stream()
-                .filter(way -> way.prompt == prompt)
-                .<Formula>map(way -> new Formula.All(Stream.concat(way.conditions.stream(), way.dependencies.stream())
+        return new Formula.Any(properties(option).stream()
+                .filter(one -> one.prompt == prompt)
+                .<Formula>map(one -> new Formula.All(Stream.concat(one.conditions.stream(), one.dependencies.stream())
                         .map(Kconfig::formula)
                         .toList()))
                 .toList());

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.target.Output;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -13,23 +14,17 @@ import java.util.stream.IntStream;
 public record ChangedLine(String path, int number, String function, Status status, Reason reason, boolean deleted) {
     /** Worst first. */
     public enum Status {
-        NEVER_RAN("never ran"),
+        NEVER_RAN,
         /** Left out by the config or the compiler. It counts as a line that did not run. */
-        NOT_BUILT("not built"),
+        NOT_BUILT,
         /** Its condition ran, but it has no instruction of its own to show that it did. It is not counted. */
-        FOLDED("folded"),
+        FOLDED,
         /** This guest cannot run it, whatever the program. It is not counted. */
-        EXEMPT("exempt"),
-        RAN("ran");
-
-        private final String text;
-
-        Status(String text) {
-            this.text = text;
-        }
+        EXEMPT,
+        RAN;
 
         public String text() {
-            return text;
+            return Output.lower(this).replace('_', ' ');
         }
     }
 

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.kernel.oracle.BreachReport;
 import dev.pagetwin.checker.kernel.oracle.Failure;
 import dev.pagetwin.checker.kernel.text.KernelCex;
 import dev.pagetwin.checker.kernel.text.KernelCexText;
-import dev.pagetwin.checker.kernel.text.Legend;
 import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
@@ -54,7 +53,7 @@ public final class KernelCexPage {
         model.put("hasStack", !failure.detail().isEmpty());
         model.put("stack", failure.detail().replace('\t', ' ').lines().toList());
         List<Map<String, String>> legend = new ArrayList<>();
-        Legend.of(program).forEach((term, meaning) -> legend.add(Map.of("term", term, "meaning", meaning)));
+        KernelCexText.legend(program).forEach((term, meaning) -> legend.add(Map.of("term", term, "meaning", meaning)));
         model.put("legend", legend);
         model.put("replay", cex.replay());
         return Templates.page(KernelCexPage.class, "kernel-cex", model, "");

@@ -202,7 +202,7 @@ class PatchCoverageTest {
     }
 
     @Test
-    void aHunkWithoutInstructionsIsAimedAtThroughItsFunction() {
+    void aHunkWithoutInstructionsDirectsTheSearchAtItsFunction() {
         PatchCoverage coverage = coverage("a.c", "51", "0");
         assertThat(coverage.changedCode().cardinality()).isPositive();
         assertThat(coverage.measure(coverage.changedCode()).nothingBuilt()).isTrue();

@@ -57,7 +57,7 @@ class UncountedCodeTest {
             '' | void sys_mmap(void) { changed(); }~void *sys_call_table[] = { [222] = sys_mmap }; | ''
             '' | static void defrag_show(void) { changed(); }~struct attribute b = __ATTR_RO(defrag); | ''
             """)
-    void aFunctionGatesUnlessNoWayLeadsThere(String reason, String outside, String inside) throws IOException {
+    void aFunctionGatesUnlessItIsUnreachable(String reason, String outside, String inside) throws IOException {
         CoverageReport report = measure(SOURCE.formatted(outside, inside));
 
         assertThat(report.lines().get(0).reason().text()).isEqualTo(reason);

@@ -94,8 +94,8 @@ class ReproducerKernelTest {
 
     private final VmConfig vm = SnapshotTest.stock("6.12");
     private final Setup setup = SnapshotTest.setup();
-    private final Reproducers reproducers = new Reproducers(
-            new ProgramBuilder(setup, null, Overlay.NONE, Progress.NONE), vm, vm, Stop.NEVER);
+    private final Reproducers reproducers =
+            new Reproducers(new ProgramBuilder(setup, null, Overlay.NONE, Progress.NONE), vm, vm, Stop.NEVER);
 
     private static KernelCex cex(String program, String failure) {
         int[] numbers = Stream.of(failure.split(" "))

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.fetch.KernelCache;
 import dev.pagetwin.checker.kernel.fetch.Mirror;
 import dev.pagetwin.checker.kernel.oracle.Failure;
+import dev.pagetwin.checker.kernel.search.FakeSearch;
 import dev.pagetwin.checker.kernel.triage.Bug;
 import dev.pagetwin.checker.kernel.triage.Finding;
 import dev.pagetwin.checker.kernel.triage.Judgement;
@@ -44,7 +45,7 @@ class PatchVerdictTest {
 
     @Test
     void onlyAFeatureOfTheBaseCanBeLost() {
-        Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
+        Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
         assertThat(PatchVerdict.lostFeatures(KERNEL, less)).singleElement().matches(TestResult::isNewFailure);
         assertThat(PatchVerdict.lostFeatures(less, less)).isEmpty();
         assertThat(PatchVerdict.lostFeatures(less, KERNEL)).isEmpty();
@@ -59,7 +60,7 @@ class PatchVerdictTest {
 
     @Test
     void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
-        Capabilities less = KERNEL.without(Feature.ZSWAP, "EINVAL");
+        Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
         TestResult lost = PatchVerdict.lostFeatures(KERNEL, less).get(0);
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
         assertThat(Stream.of(KERNEL, less).map(kernel -> PatchVerdict.atBoot(lost, KERNEL, kernel)))
