@@ -24,14 +24,19 @@ final class GenerateHelp {
         Output.write(out.resolve("share/bash-completion/completions/pagetwin"), completion.toString());
 
         for (CommandLine command : pagetwin.getSubcommands().values()) {
-            // The generator leaves out a footer without a heading.
             UsageMessageSpec usage = command.getCommandSpec().usageMessage();
+            if (usage.description().length > 1) {
+                // A table, which needs a literal block.
+                usage.description("....", String.join("%n", usage.description()), "....");
+            }
+            // The generator leaves out a footer without a heading.
             usage.footerHeading("Examples");
             usage.footer(Stream.of(usage.footer())
                     .filter(line -> !line.matches("(Examples?:)?"))
                     .map(String::strip)
                     .toArray(String[]::new));
         }
+        pagetwin.getCommandSpec().usageMessage().description("Each command has a page, such as pagetwin-check(1).");
         System.exit(ManPageGenerator.generateManPage(
                 out.resolve("adoc").toFile(), null, new boolean[0], true, pagetwin.getCommandSpec()));
     }
