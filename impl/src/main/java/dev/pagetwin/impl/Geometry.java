@@ -16,7 +16,6 @@ import java.util.List;
  * @param devices swap devices; the slots are divided evenly among them, in order
  * @param cont {@code CONT_PTES}, a power of two; 1 disables contpte
  * @param regions tag storage regions that may be reused for data; empty if every frame has dedicated tag storage
- * @param group the cgroup under test; usually the whole kernel
  */
 public record Geometry(
         int mms,
@@ -28,8 +27,7 @@ public record Geometry(
         int order,
         int devices,
         int cont,
-        List<TagRegion> regions,
-        ControlGroup group) {
+        List<TagRegion> regions) {
     /** The maximum number of swap devices that a swap entry can encode. */
     public static final int MAX_DEVICES = 29;
 
@@ -54,35 +52,6 @@ public record Geometry(
             throw new IllegalArgumentException("cont=" + cont + " is not a power of two");
         }
         regions = List.copyOf(regions);
-        if (!group.fits(mms, devices, slots / devices)) {
-            throw new IllegalArgumentException("group=" + group + " exceeds the geometry");
-        }
-    }
-
-    /** A geometry with a single cgroup. */
-    public Geometry(
-            int mms,
-            int vas,
-            int frames,
-            int slots,
-            int granules,
-            int offsets,
-            int order,
-            int devices,
-            int cont,
-            List<TagRegion> regions) {
-        this(
-                mms,
-                vas,
-                frames,
-                slots,
-                granules,
-                offsets,
-                order,
-                devices,
-                cont,
-                regions,
-                ControlGroup.whole(Math.max(1, mms), Math.max(1, devices), Math.max(1, slots)));
     }
 
     /** A geometry with dedicated tag storage for every frame. */
@@ -104,11 +73,6 @@ public record Geometry(
     /** Whether the 2^order indices from {@code first} are naturally aligned and below {@code count}. */
     public static boolean aligned(int first, int order, int count) {
         return (first & (1 << order) - 1) == 0 && first + (1 << order) <= count;
-    }
-
-    /** A copy with a different {@code CONT_PTES}. */
-    public Geometry withCont(int value) {
-        return new Geometry(mms, vas, frames, slots, granules, offsets, order, devices, value, regions, group);
     }
 
     private static void check(String name, int count) {

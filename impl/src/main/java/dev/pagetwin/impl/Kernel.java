@@ -70,14 +70,6 @@ public final class Kernel extends KernelPaths {
         core.storage.setListener(listener);
     }
 
-    /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable WriteSet touched) {
-        core.frames.setTouched(touched);
-        core.mms.tables().setTouched(touched);
-        core.cache.setTouched(touched);
-        core.calls.setTouched(touched);
-    }
-
     /**
      * Checks the representation invariant: {@code _refcount} matches the references, {@code _mapcount} the page tables,
      * swap counts the swap entries, and {@code SWAP_HAS_CACHE} the swap cache, swap cache bypass and swap slot cache.

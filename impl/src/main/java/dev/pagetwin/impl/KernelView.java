@@ -1,6 +1,6 @@
 package dev.pagetwin.impl;
 
-import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.page.NibbleTags;
@@ -13,7 +13,6 @@ import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.id.VpnNo;
-import dev.pagetwin.spec.id.ZapReason;
 import java.util.function.Consumer;
 
 /**
@@ -142,100 +141,9 @@ public final class KernelView {
 
     // ---- the call in progress
 
-    public CallKind callKind(int mm) {
-        return k.calls.kind(mm);
-    }
-
-    /**
-     * The virtual page of the call in progress: the start of a zap, the cursor of fork or mprotect, the source of
-     * mremap, or the fault address.
-     */
-    public @VpnNo int callVa(int mm) {
-        return k.calls.va(mm);
-    }
-
-    /** The last PTE of a zap or mprotect. */
-    public @VpnNo int callLast(int mm) {
-        return k.calls.last(mm);
-    }
-
-    /** The next PTE that mremap moves, or -1 while it unmaps the destination and the truncated tail. */
-    public @VpnNo int callNext(int mm) {
-        return k.calls.next(mm);
-    }
-
-    /** The destination of mremap. */
-    public @VpnNo int callTo(int mm) {
-        return k.calls.to(mm);
-    }
-
-    /** The old length of mremap, in pages. */
-    public int callLen(int mm) {
-        return k.calls.len(mm);
-    }
-
-    /** The new length of mremap, in pages. */
-    public int callSize(int mm) {
-        return k.calls.size(mm);
-    }
-
-    /** Whether mremap is rolling back. */
-    public boolean callBack(int mm) {
-        return k.calls.back(mm);
-    }
-
-    public ZapReason callReason(int mm) {
-        return k.calls.reason(mm);
-    }
-
-    /** The child of a fork. */
-    public int callChild(int mm) {
-        return k.calls.child(mm);
-    }
-
-    /** Whether an mprotect is clearing the tags of the page at its next PTE. */
-    public boolean callClearing(int mm) {
-        return k.calls.clearing(mm);
-    }
-
-    /** Whether a THP collapse has copied its source pages. */
-    public boolean callCopied(int mm) {
-        return k.calls.copied(mm);
-    }
-
-    /** Whether a COW fault has {@code FAULT_FLAG_UNSHARE}. */
-    public boolean callUnshare(int mm) {
-        return k.calls.unshare(mm);
-    }
-
-    /** The source page of a COW fault. */
-    public @PfnNo int callFrom(int mm) {
-        return k.calls.from(mm);
-    }
-
-    /** The new page of a COW fault or THP collapse, or the page that a swap-in holds, or -1. */
-    public @PfnNo int callPage(int mm) {
-        return k.calls.page(mm);
-    }
-
-    /** The first PFN of the tag storage block being reserved. */
-    public @PfnNo int callBlock(int mm) {
-        return k.calls.block(mm);
-    }
-
-    /** The number of failed attempts to reserve the tag storage block. */
-    public int callTries(int mm) {
-        return k.calls.tries(mm);
-    }
-
-    /** The slot of a swap-in. */
-    public @SlotNo int callSlot(int mm) {
-        return k.calls.slot(mm);
-    }
-
-    /** Whether a swap-in bypassed the swap cache. */
-    public boolean callBypass(int mm) {
-        return k.calls.bypass(mm);
+    /** The calls in progress. The caller must only read them. */
+    public Calls calls() {
+        return k.calls;
     }
 
     // ---- the shmem file

@@ -154,7 +154,7 @@ class KernelTest {
         for (int mm = 0; mm < STORAGE.mms(); mm++) {
             for (int va = 0; va < STORAGE.vas() && view.alive(mm); va++) {
                 seen.add(PteCodec.isWaiting(view.pte(mm, va)) ? "an entry that waits" : "");
-                seen.add(view.callKind(mm) == CallKind.RESERVING ? "a claim in flight" : "");
+                seen.add(view.calls().kind(mm) == CallKind.RESERVING ? "a claim in flight" : "");
             }
         }
     }

@@ -62,14 +62,12 @@ public final class AddressSpaces {
 
     /** Creates an empty address space. */
     public void create(int mm) {
-        tables.note(mm);
         remove(mm);
         alive[mm] = 1;
     }
 
     /** Removes an address space and its contents. */
     public void remove(int mm) {
-        tables.note(mm);
         alive[mm] = 0;
         tables.remove(mm);
         Arrays.fill(vmas, mm * vas, (mm + 1) * vas, VmaFlags.NONE);
@@ -85,9 +83,9 @@ public final class AddressSpaces {
 
     // ---- VMAs
 
-    /** Whether any of these address spaces has a {@code VM_MTE} VMA. */
-    public boolean anyTagged(int firstMm, int count) {
-        for (int mm = firstMm; mm < firstMm + count; mm++) {
+    /** Whether any address space has a {@code VM_MTE} VMA. */
+    public boolean anyTagged() {
+        for (int mm = 0; mm < mms; mm++) {
             if (alive(mm) && tagged[mm] > 0) {
                 return true;
             }
@@ -118,7 +116,6 @@ public final class AddressSpaces {
 
     /** {@link #setVma} for {@code count} pages whose current VMA flags are equal. */
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
-        tables.note(mm);
         int at = mm * vas + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
             tagged[mm] += VmaFlags.mte(flags) ? count : -count;
@@ -131,7 +128,6 @@ public final class AddressSpaces {
 
     /** Sets a page's VMA flags. Clears its file offset unless the VMA is shared. */
     public void setVma(int mm, @VpnNo int va, byte flags) {
-        tables.note(mm);
         int at = mm * vas + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
             tagged[mm] += VmaFlags.mte(flags) ? 1 : -1;
@@ -163,13 +159,11 @@ public final class AddressSpaces {
     }
 
     public void setOffset(int mm, @VpnNo int va, int offset) {
-        tables.note(mm);
         offsets.set(mm * vas + va, offset);
     }
 
     /** Copies the VMAs for fork, skipping {@code VM_DONTCOPY} and clearing {@code VM_LOCKED}. */
     public void copyVmas(int mm, int child) {
-        tables.note(child);
         System.arraycopy(vmas, mm * vas, vmas, child * vas, vas);
         tagged[child] = tagged[mm];
         if (offsets.length() > 0) {
@@ -260,7 +254,6 @@ public final class AddressSpaces {
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
     public void setLeaf(int mm, int va, boolean value) {
-        tables.note(mm);
         int at = mm * leafBytes + (va >> order >> 3);
         int bit = 1 << (va >> order & 7);
         if (value) {
@@ -378,19 +371,16 @@ public final class AddressSpaces {
     }
 
     public void setPin(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
-        tables.note(mm);
         pins.set(mm * vas + va, pfn);
         pinFlags.set(mm * vas + va, PIN_PLACED | (write ? PIN_WRITE : 0));
     }
 
     /** Records that the page pinned here, if any, was unmapped or moved. */
     public void displacePin(int mm, @VpnNo int va) {
-        tables.note(mm);
         pinFlags.set(mm * vas + va, pinFlags.get(mm * vas + va) & ~PIN_PLACED);
     }
 
     public void removePin(int mm, @VpnNo int va) {
-        tables.note(mm);
         pins.set(mm * vas + va, Ids.NO_PFN);
         pinFlags.set(mm * vas + va, 0);
     }

@@ -3,12 +3,10 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
-import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The system call or page fault in progress in each address space, at most one. Unused fields are 0, so that equal
@@ -40,8 +38,6 @@ public final class Calls {
     /** The number of forks in progress, usually 0. */
     private int forks;
 
-    private @Nullable WriteSet touched;
-
     public Calls(Geometry geometry) {
         int n = geometry.mms();
         kind = new byte[n];
@@ -56,11 +52,6 @@ public final class Calls {
         to = new @VpnNo int[n];
         len = new int[n];
         size = new int[n];
-    }
-
-    /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable WriteSet value) {
-        touched = value;
     }
 
     // ---- transitions
@@ -175,9 +166,6 @@ public final class Calls {
     }
 
     private void begin(int mm, CallKind value, @VpnNo int at) {
-        if (touched != null) {
-            touched.mm(mm);
-        }
         forks += (value == CallKind.FORKING ? 1 : 0) - (is(mm, CallKind.FORKING) ? 1 : 0);
         kind[mm] = (byte) value.ordinal();
         va[mm] = at;

@@ -3,7 +3,6 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
@@ -43,7 +42,6 @@ public class PageTables {
     private final boolean watched;
 
     private @Nullable HardwareListener listener;
-    private @Nullable WriteSet touched;
 
     public PageTables(Geometry geometry) {
         vas = geometry.vas();
@@ -80,7 +78,6 @@ public class PageTables {
 
     /** A software write to a PTE. */
     protected final void write(int mm, int va, long word) {
-        note(mm);
         int at = mm * vas + va;
         long was = words[at];
         words[at] = word;
@@ -135,17 +132,6 @@ public class PageTables {
     /** Whether the address space may have a present PTE or migration entry for the page. */
     public final boolean mayMap(int mm, @PfnNo int pfn) {
         return pfn >= lowest[mm] && pfn <= highest[mm];
-    }
-
-    /** Sets the write tracker; null removes it. */
-    public final void setTouched(@Nullable WriteSet value) {
-        touched = value;
-    }
-
-    final void note(int mm) {
-        if (touched != null) {
-            touched.mm(mm);
-        }
     }
 
     /** {@code ptep_get}. */
@@ -270,19 +256,16 @@ public class PageTables {
 
     /** The hardware PTE update on a write. */
     public void hardwareDirty(int mm, @VpnNo int va) {
-        note(mm);
         words[at(mm, va)] = PteCodec.mkYoung(PteCodec.mkDirty(words[at(mm, va)]));
     }
 
     /** The hardware PTE update on a read. */
     public void hardwareYoung(int mm, @VpnNo int va) {
-        note(mm);
         words[at(mm, va)] = PteCodec.mkYoung(words[at(mm, va)]);
     }
 
     /** Sets the value for one page of a PMD mapping, bypassing the PTE accessors. */
     public final void setHuge(int mm, @VpnNo int va, long pte) {
-        note(mm);
         int at = at(mm, va);
         long was = words[at];
         words[at] = PteCodec.withoutCont(pte);
@@ -295,7 +278,6 @@ public class PageTables {
 
     /** Clears all page tables of an address space. */
     public final void remove(int mm) {
-        note(mm);
         lowest[mm] = Integer.MAX_VALUE;
         highest[mm] = -1;
         int end = at(mm, 0) + vas;

@@ -5,7 +5,6 @@ import dev.pagetwin.impl.HardwareListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
-import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -53,7 +52,6 @@ public final class Frames {
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
-    private @Nullable WriteSet touched;
 
     public Frames(Geometry geometry) {
         int n = geometry.frames();
@@ -75,17 +73,6 @@ public final class Frames {
         listener = value;
     }
 
-    /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable WriteSet value) {
-        touched = value;
-    }
-
-    private void note(@PfnNo int pfn) {
-        if (touched != null) {
-            touched.frame(pfn);
-        }
-    }
-
     // ---- allocation and references
 
     public boolean free(@PfnNo int pfn) {
@@ -94,7 +81,6 @@ public final class Frames {
 
     /** Allocates a frame with one reference and zeroed data. Stale flags are kept so that checks can detect them. */
     public void allocate(@PfnNo int pfn) {
-        note(pfn);
         if (listener != null) {
             listener.allocated(pfn);
         }
@@ -108,7 +94,6 @@ public final class Frames {
      * frames.
      */
     public void prepCompound(@PfnNo int pfn, int value) {
-        note(pfn);
         frames.setOrder(pfn, value);
         for (int i = 1; i < 1 << value; i++) {
             frames.setOrder(pfn + i, value);
@@ -120,7 +105,6 @@ public final class Frames {
      * Splits a folio to this order. Each new folio has one isolation reference, plus one per page if in the swap cache.
      */
     public void split(@PfnNo int pfn, int order) {
-        note(pfn);
         int size = 1 << order;
         int cache = cached(pfn) ? size : 0;
         for (int i = pages(pfn) - 1; i >= 0; i--) {
@@ -134,7 +118,6 @@ public final class Frames {
 
     /** Frees a frame without clearing its tag flags. */
     public void release(@PfnNo int pfn) {
-        note(pfn);
         frames.keep(pfn, MTE_BITS);
         pincount.set(pfn, 0);
         migrationTo.set(pfn, Ids.NO_PFN);
@@ -166,13 +149,11 @@ public final class Frames {
 
     /** {@code folio_get}. */
     public void get(@PfnNo int pfn) {
-        note(pfn);
         frames.add(head(pfn), FrameWords.REFERENCES, 1);
     }
 
     /** {@code folio_put_testzero}: drops a reference and returns whether it was the last. */
     public boolean putTestZero(@PfnNo int pfn) {
-        note(pfn);
         return frames.add(head(pfn), FrameWords.REFERENCES, -1) == 0;
     }
 
@@ -191,13 +172,11 @@ public final class Frames {
 
     /** {@code folio_add_anon_rmap}: increments the mapcount. */
     public void addRmap(@PfnNo int pfn) {
-        note(pfn);
         frames.add(pfn, FrameWords.MAPPINGS, 1);
     }
 
     /** {@code folio_remove_rmap}: decrements the mapcount, and clears {@code PageAnonExclusive} at zero. */
     public void removeRmap(@PfnNo int pfn) {
-        note(pfn);
         if (frames.add(pfn, FrameWords.MAPPINGS, -1) == 0) {
             set(pfn, ANON_EXCLUSIVE, false);
         }
@@ -209,7 +188,6 @@ public final class Frames {
     }
 
     public void setAnonExclusive(@PfnNo int pfn, boolean value) {
-        note(pfn);
         set(pfn, ANON_EXCLUSIVE, value);
     }
 
@@ -220,7 +198,6 @@ public final class Frames {
 
     /** Adds 1 ({@code try_grab_page}) or -1 to the pin count. The caller adjusts the refcount. */
     public void addPin(@PfnNo int pfn, int more) {
-        note(pfn);
         pincount.set(head(pfn), pincount(pfn) + more);
     }
 
@@ -313,7 +290,6 @@ public final class Frames {
     }
 
     public void setLock(@PfnNo int pfn, FolioLock value) {
-        note(pfn);
         frames.setLock(head(pfn), value.ordinal());
     }
 
@@ -330,7 +306,6 @@ public final class Frames {
 
     /** Sets the head page of the folio's migration destination. */
     public void setMigrationTo(@PfnNo int pfn, @PfnNo int to, boolean moved) {
-        note(pfn);
         migrationTo.set(head(pfn), to);
         set(head(pfn), MOVED, moved);
     }
@@ -341,7 +316,6 @@ public final class Frames {
     }
 
     public void setDirty(@PfnNo int pfn, boolean value) {
-        note(pfn);
         set(head(pfn), DIRTY, value);
     }
 
@@ -351,7 +325,6 @@ public final class Frames {
     }
 
     public void setLazyFree(@PfnNo int pfn, boolean value) {
-        note(pfn);
         set(head(pfn), LAZY_FREE, value);
     }
 
@@ -361,7 +334,6 @@ public final class Frames {
     }
 
     public void setKsm(@PfnNo int pfn, boolean value) {
-        note(pfn);
         set(pfn, FrameWord.KSM, value);
     }
 
@@ -370,7 +342,6 @@ public final class Frames {
     }
 
     public void setWriteback(@PfnNo int pfn, boolean value) {
-        note(pfn);
         set(head(pfn), WRITEBACK, value);
     }
 
@@ -382,7 +353,6 @@ public final class Frames {
 
     /** Sets the swap cache slot of the head page. Tail pages use the following slots. */
     public void setSlot(@PfnNo int pfn, @SlotNo int value) {
-        note(pfn);
         frames.setSlot(head(pfn), value);
     }
 
@@ -396,7 +366,6 @@ public final class Frames {
     }
 
     public void setData(@PfnNo int pfn, int value) {
-        note(pfn);
         frames.setData(pfn, value);
         if (interconnect != null) {
             corruptTags(interconnect, pfn);
@@ -411,7 +380,6 @@ public final class Frames {
     }
 
     public void setReserved(@PfnNo int pfn, boolean value) {
-        note(pfn);
         reserved[pfn] = (byte) (value ? 1 : 0);
     }
 
@@ -449,7 +417,6 @@ public final class Frames {
 
     /** A userspace tag store. */
     public void setTag(@PfnNo int pfn, int granule, int tag) {
-        note(pfn);
         tags.set(pfn, granule, tag);
         if (interconnect != null) {
             corruptData(interconnect, pfn);
@@ -463,21 +430,18 @@ public final class Frames {
 
     /** Writes all tags of the page, packed. */
     public void writeTags(@PfnNo int pfn, byte[] packed) {
-        note(pfn);
         tags.write(pfn, packed);
         reportTagsWritten(pfn);
     }
 
     /** Writes zero to all tags of the page. */
     public void zeroTags(@PfnNo int pfn) {
-        note(pfn);
         tags.zero(pfn);
         reportTagsWritten(pfn);
     }
 
     /** Writes all tags of one page to another. */
     public void copyTags(@PfnNo int to, @PfnNo int from) {
-        note(to);
         tags.copy(to, from);
         reportTagsWritten(to);
     }
@@ -504,7 +468,6 @@ public final class Frames {
 
     /** {@code set_page_mte_tagged}, which also releases waiters on {@code PG_mte_lock}. */
     public void setTagged(@PfnNo int pfn) {
-        note(pfn);
         set(pfn, MTE_BITS, true);
         if (listener != null) {
             listener.flagSet(pfn);
@@ -518,14 +481,12 @@ public final class Frames {
 
     /** {@code try_page_mte_tagging}: sets {@code PG_mte_lock} and returns whether it was clear. */
     public boolean tryTagLock(@PfnNo int pfn) {
-        note(pfn);
         boolean mine = !has(pfn, MTE_LOCK);
         set(pfn, MTE_LOCK, true);
         return mine;
     }
 
     public void clearTagFlags(@PfnNo int pfn) {
-        note(pfn);
         set(pfn, MTE_BITS, false);
     }
 

@@ -4,11 +4,9 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
-import dev.pagetwin.impl.WriteSet;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The page cache of the shmem file ({@code i_pages}). Each offset holds a hole, a page, or a swap entry (low bit set).
@@ -20,23 +18,11 @@ public final class PageCache {
 
     private final int[] entries;
     private final SparseIntArray index;
-    private @Nullable WriteSet touched;
 
     public PageCache(Geometry geometry) {
         entries = new int[geometry.offsets()];
         index = new SparseIntArray(entries.length == 0 ? 0 : geometry.frames(), NO_OFFSET);
         Arrays.fill(entries, HOLE);
-    }
-
-    /** Sets the write tracker; null removes it. */
-    public void setTouched(@Nullable WriteSet value) {
-        touched = value;
-    }
-
-    private void note() {
-        if (touched != null) {
-            touched.file();
-        }
     }
 
     /** Whether the offset is a hole. */
@@ -79,14 +65,12 @@ public final class PageCache {
 
     /** Stores the page at the offset, replacing any old value. */
     public void insert(int offset, @PfnNo int pfn) {
-        note();
         entries[offset] = pfn << 1;
         index.set(pfn, offset);
     }
 
     /** Replaces the page with a swap entry, if it is in the page cache. */
     public void replaceBySlot(@PfnNo int pfn, @SlotNo int slot) {
-        note();
         if (holds(pfn)) {
             entries[index.get(pfn)] = slot << 1 | 1;
             index.set(pfn, NO_OFFSET);
@@ -95,7 +79,6 @@ public final class PageCache {
 
     /** Replaces a page with another at the same offset. */
     public void replace(@PfnNo int pfn, @PfnNo int by) {
-        note();
         int offset = index.get(pfn);
         index.set(pfn, NO_OFFSET);
         insert(offset, by);
@@ -103,7 +86,6 @@ public final class PageCache {
 
     /** Makes the offset a hole. */
     public void delete(int offset) {
-        note();
         @PfnNo int pfn = page(offset);
         if (pfn != Ids.NO_PFN) {
             index.set(pfn, NO_OFFSET);

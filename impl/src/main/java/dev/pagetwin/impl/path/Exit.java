@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path;
 
-import dev.pagetwin.impl.ControlGroup;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
@@ -27,12 +26,8 @@ public class Exit extends KernelPath {
 
     /** The number of other address spaces that are not exiting. */
     private int others(int mm) {
-        ControlGroup group = k.geometry.group();
-        boolean inside = group.hasMm(mm);
-        int first = inside ? group.firstMm() : 0;
-        int end = inside ? first + group.mms() : k.geometry.mms();
         int others = 0;
-        for (int other = first; other < end; other++) {
+        for (int other = 0; other < k.geometry.mms(); other++) {
             boolean exiting = k.calls.is(other, CallKind.ZAPPING) && k.calls.reason(other) == ZapReason.EXIT;
             if (other != mm && k.mms.alive(other) && !exiting) {
                 others++;

@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path;
 
-import dev.pagetwin.impl.ControlGroup;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -206,7 +205,8 @@ public final class Guards {
      * priority.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
-        boolean on = slot == Ids.NO_SLOT ? anyOn() : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
+        boolean on =
+                slot == Ids.NO_SLOT ? k.swap.any(SwapDeviceState.ON) : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
         if (!on) {
             return Rejection.SWAP_NOT_ON;
         }
@@ -216,19 +216,9 @@ public final class Guards {
                 : no;
     }
 
-    private boolean anyOn() {
-        ControlGroup group = k.geometry.group();
-        boolean on = false;
-        for (int device = group.firstDevice(); device < group.firstDevice() + group.devices(); device++) {
-            on |= k.swap.deviceState(device) == SwapDeviceState.ON;
-        }
-        return on;
-    }
-
     private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
-        ControlGroup group = k.geometry.group();
         int end = k.geometry.swapDeviceOf(slot);
-        for (int device = group.firstDevice(); group.hasDevice(end) && device < end; device++) {
+        for (int device = 0; device < end; device++) {
             if (k.swap.deviceState(device) == SwapDeviceState.ON
                     && !k.swap.full(device)
                     && deviceHasRoom(device, order)) {
@@ -239,9 +229,8 @@ public final class Guards {
     }
 
     private boolean deviceHasRoom(int device, int order) {
-        ControlGroup group = k.geometry.group();
-        for (int i = 0; i < group.places(); i += 1 << order) {
-            if (allocatesSlots(k.geometry.slot(device, group.firstSwapOffset() + i), order) == null) {
+        for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
+            if (allocatesSlots(k.geometry.slot(device, i), order) == null) {
                 return true;
             }
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path;
 
-import dev.pagetwin.impl.ControlGroup;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 
@@ -47,9 +46,7 @@ public class PageAlloc extends KernelPath {
 
     /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
     public boolean unavailableForData(@PfnNo int frame) {
-        ControlGroup group = k.geometry.group();
-        return k.storage.unavailableForData(
-                frame, k.storage.claimsAll() && k.mms.anyTagged(group.firstMm(), group.mms()));
+        return k.storage.unavailableForData(frame, k.storage.claimsAll() && k.mms.anyTagged());
     }
 
     /** Whether a tagged allocation, which lacks {@code ALLOC_CMA}, may use the frame. */

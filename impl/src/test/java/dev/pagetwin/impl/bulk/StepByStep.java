@@ -25,7 +25,7 @@ final class StepByStep {
 
     private long whole(int mm, CallKind kind, long begun, LongSupplier step) {
         long answer = begun;
-        while (answer == ResultCode.OK && view.callKind(mm) == kind) {
+        while (answer == ResultCode.OK && view.calls().kind(mm) == kind) {
             answer = step.getAsLong();
         }
         return answer;
@@ -57,7 +57,7 @@ final class StepByStep {
                 mm,
                 CallKind.MOVING,
                 begun,
-                () -> view.callNext(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.movePte(mm, false));
+                () -> view.calls().next(mm) == Ids.NO_VPN ? k.mremap.clear(mm) : k.mremap.movePte(mm, false));
         return whole(mm, CallKind.ZAPPING, moved, () -> k.zap.zap(mm));
     }
 
@@ -138,7 +138,7 @@ final class StepByStep {
             }
             int slot = view.pteSlot(mm, at);
             long answer = k.swapIn.lookup(mm, at);
-            if (answer == ResultCode.OK && view.callPage(mm) == Kernel.NONE) {
+            if (answer == ResultCode.OK && view.calls().page(mm) == Kernel.NONE) {
                 answer = k.swapIn.read(mm, freeFrame(page), false);
             }
             answer = answer == ResultCode.OK ? k.swapIn.map(mm) : answer;

@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.search;
 
 import dev.pagetwin.checker.twin.Compare;
-import dev.pagetwin.checker.twin.CompareInterval;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.twin.Twin;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
@@ -107,8 +105,7 @@ public final class RandomSearch {
     }
 
     private @Nullable Found oneRun(long seed, long most) {
-        Window window = Window.whole(preset.bounds());
-        Twin twin = new Twin(window, design, compare, coverage, CompareInterval.TOUCHED);
+        Twin twin = new Twin(preset.bounds(), design, compare, coverage);
         Generator.RandomRun randomRun = generator.randomRun(seed);
         List<Op> ops = new ArrayList<>();
 
@@ -122,8 +119,7 @@ public final class RandomSearch {
                     return new Found(preset, List.copyOf(ops), divergence);
                 }
             }
-            Divergence divergence = twin.whole();
-            return divergence == null ? null : new Found(preset, List.copyOf(ops), divergence);
+            return null;
         } finally {
             twin.report();
         }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.twin;
 
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
@@ -70,18 +71,17 @@ final class Abstraction {
     private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
     private static final Result.Rejected[] REJECTED = rejected();
 
-    private final Window window;
+    private final Bounds bounds;
     private final KernelView view;
     private final byte[] tags;
     private final byte[] packed;
     private final HiddenState hiddenState;
 
-    Abstraction(KernelView view, Window window) {
-        this.window = window;
+    Abstraction(KernelView view, Bounds bounds) {
+        this.bounds = bounds;
         this.view = view;
-        Bounds bounds = window.bounds();
         this.tags = new byte[bounds.granules()];
-        this.packed = new byte[window.geometry().tagBytes()];
+        this.packed = new byte[view.geometry().tagBytes()];
         this.hiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
     }
 
@@ -100,11 +100,11 @@ final class Abstraction {
      * Decodes a raw PTE as the MMU would; null if it is invalid. The access flag is ignored, because the TLB may have
      * cached the translation before the flag was cleared.
      */
-    static HardwareEvent.@Nullable Translation translation(Window window, long word) {
+    static HardwareEvent.@Nullable Translation translation(Bounds bounds, long word) {
         return !PteCodec.isValid(word)
                 ? null
                 : new HardwareEvent.Translation(
-                        PteCodec.isZero(word) ? zeroPage(window) : Pfn.of(window.frameOut(PteCodec.pfn(word))),
+                        PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
                         PteCodec.isCont(word),
                         PteCodec.prot(word) == Prot.RW,
                         PteCodec.permits(word),
@@ -113,8 +113,8 @@ final class Abstraction {
     }
 
     /** The PFN of the zero page in hardware events: one past the last frame. */
-    private static Pfn zeroPage(Window window) {
-        return new Pfn(window.bounds().pages());
+    private static Pfn zeroPage(Bounds bounds) {
+        return new Pfn(bounds.pages());
     }
 
     /** Whether the implementation uses contpte. */
@@ -123,9 +123,9 @@ final class Abstraction {
     }
 
     /** The final state of the contpte block around a written PTE; null if the mm is gone. */
-    HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written, Bounds bounds) {
+    HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written) {
         int size = bounds.contPtes();
-        int mm = window.n(written.mm());
+        int mm = written.mm().index();
         if (!view.alive(mm)) {
             return null;
         }
@@ -133,11 +133,13 @@ final class Abstraction {
         List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
         Set<Pfn> folios = new HashSet<>();
         for (int va = first; va < first + size; va++) {
-            HardwareEvent.Translation one =
-                    va < bounds.vas() ? translation(window, view.rawPte(mm, window.vaIn(va))) : null;
+            HardwareEvent.Translation one = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
             entries.add(one);
             if (one != null) {
-                folios.add(one.page().equals(zeroPage(window)) ? one.page() : frame(view.head(window.n(one.page()))));
+                folios.add(
+                        one.page().equals(zeroPage(bounds))
+                                ? one.page()
+                                : Pfn.of(view.head(one.page().index())));
             }
         }
         return new HardwareEvent.BlockAfterStep(
@@ -155,15 +157,15 @@ final class Abstraction {
 
     /** The implementation state that is not compared. */
     HiddenState hiddenState() {
-        for (int pfn = 0; pfn < window.bounds().pages(); pfn++) {
+        for (int pfn = 0; pfn < bounds.pages(); pfn++) {
             for (int granule = 0; granule < tags.length; granule++) {
-                hiddenState.setTag(pfn, granule, view.tagMemory(window.frameIn(pfn), granule));
+                hiddenState.setTag(pfn, granule, view.tagMemory(pfn, granule));
             }
         }
-        for (int slot = 0; slot < window.bounds().slots(); slot++) {
+        for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            boolean kept = view.expectedTags(-1, -1, window.slotIn(slot), tags);
-            hiddenState.setSlot(slot, kept, tags, view.slotData(window.slotIn(slot)));
+            boolean kept = view.expectedTags(-1, -1, slot, tags);
+            hiddenState.setSlot(slot, kept, tags, view.slotData(slot));
         }
         return hiddenState;
     }
@@ -172,32 +174,32 @@ final class Abstraction {
     Machine machine(Machine spec) {
         return new Machine(
                 spec.bounds(),
-                IdMap.of(spec.bounds().mmIds(), id -> view.alive(window.n(id)) ? mm(id, spec) : null),
+                IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
                 new SharedFile(
-                        IdMap.of(spec.bounds().offsetIds(), id -> entry(window.n(id))),
+                        IdMap.of(spec.bounds().offsetIds(), id -> entry(id.index())),
                         spec.file().ghost()),
-                IdMap.of(spec.bounds().pfns(), id -> isHead(window.n(id)) ? folio(window.n(id)) : null),
+                IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), id -> page(id, spec)),
                 IdMap.of(spec.bounds().slotIds(), id -> slot(id, spec)),
-                IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(window.n(id))));
+                IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }
 
     /** The implementation's reference counts and leaked saved tags. */
     Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
         return new Accounting(
-                IdMap.of(spec.bounds().pfns(), id -> view.refcount(window.n(id))),
-                IdMap.of(spec.bounds().pfns(), id -> view.mapcount(window.n(id))),
-                IdMap.of(spec.bounds().slotIds(), id -> view.users(window.n(id))),
+                IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
+                IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
+                IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
                 IdMap.of(
                         spec.managed() ? spec.bounds().pfns() : List.of(),
-                        id -> view.blockAround(window.n(id)) == window.n(id) ? view.blockUsers(window.n(id)) : null),
+                        id -> view.blockAround(id.index()) == id.index() ? view.blockUsers(id.index()) : null),
                 List.copyOf(leakedTags));
     }
 
     private List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
-        view.leakedTags(words -> leakedTags.add(window.words(words)));
+        view.leakedTags(leakedTags::add);
         return leakedTags;
     }
 
@@ -222,15 +224,15 @@ final class Abstraction {
     }
 
     /** Compares PTE by PTE, to avoid building an {@link Mm}. */
-    boolean agreesOnMm(MmId id, Machine spec) {
-        int mm = window.n(id);
+    private boolean agreesOnMm(MmId id, Machine spec) {
+        int mm = id.index();
         Mm twin = spec.mms().get(id);
         if (twin == null || !view.alive(mm)) {
             return twin == null && !view.alive(mm);
         }
         for (int i = 0; i < spec.bounds().vas(); i++) {
             Va va = Va.of(i);
-            int at = window.n(va);
+            int at = va.index();
             Pte pte = twin.ptes().get(va);
             if (!Objects.equals(narrowed(id, pte(mm, at), pte, spec), pte)
                     || !Objects.equals(vma(mm, at), twin.vmas().get(va))
@@ -242,9 +244,9 @@ final class Abstraction {
         return Objects.equals(call(mm), twin.call());
     }
 
-    boolean agreesOnFile(Machine spec) {
+    private boolean agreesOnFile(Machine spec) {
         for (Offset offset : spec.bounds().offsetIds()) {
-            if (!Objects.equals(entry(window.n(offset)), spec.file().entries().get(offset))) {
+            if (!Objects.equals(entry(offset.index()), spec.file().entries().get(offset))) {
                 return false;
             }
         }
@@ -252,8 +254,8 @@ final class Abstraction {
     }
 
     /** Compares the page's content exactly, and its folio if it is a head page. */
-    boolean agreesOnFrame(Pfn id, Machine spec) {
-        int pfn = window.n(id);
+    private boolean agreesOnFrame(Pfn id, Machine spec) {
+        int pfn = id.index();
         Folio folio = isHead(pfn) ? folio(pfn) : null;
         if (!Objects.equals(folio, spec.folios().get(id))) {
             return false;
@@ -271,17 +273,17 @@ final class Abstraction {
         return twin.tags().are(tags);
     }
 
-    boolean agreesOnSlots(Machine spec) {
+    private boolean agreesOnSlots(Machine spec) {
         for (SlotId id : spec.bounds().slotIds()) {
             Slot twin = spec.slot(id);
-            if (twin.state() != view.slotState(window.n(id))
+            if (twin.state() != view.slotState(id.index())
                     || !(twin.state() == SlotState.IN_USE ? expected(id, spec) : spec.blank())
                             .equals(twin.expected())) {
                 return false;
             }
         }
         for (SwapDeviceId id : spec.bounds().deviceIds()) {
-            if (spec.devices().at(id) != view.deviceState(window.n(id))) {
+            if (spec.devices().at(id) != view.deviceState(id.index())) {
                 return false;
             }
         }
@@ -289,22 +291,20 @@ final class Abstraction {
     }
 
     /** Whether the implementation's counters have the expected values. */
-    boolean agreesOnCounts(ReferenceCounts counted) {
-        Bounds bounds = window.bounds();
+    private boolean agreesOnCounts(ReferenceCounts counted) {
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
-            int frame = window.frameIn(pfn);
-            if (counted.references(pfn) != view.refcount(frame) || counted.mappings(pfn) != view.mapcount(frame)) {
+            if (counted.references(pfn) != view.refcount(pfn) || counted.mappings(pfn) != view.mapcount(pfn)) {
                 return false;
             }
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
-            if (counted.users(slot) != view.users(window.slotIn(slot))) {
+            if (counted.users(slot) != view.users(slot)) {
                 return false;
             }
         }
         for (Pfn page : counted.managed()) {
             boolean begins = counted.storage().contains(page);
-            int frame = window.n(page);
+            int frame = page.index();
             if (begins != (view.blockAround(frame) == frame)
                     || (begins && counted.storageUsers(page.index()) != view.blockUsers(frame))) {
                 return false;
@@ -316,22 +316,22 @@ final class Abstraction {
     // ---- address spaces
 
     private Mm mm(MmId id, Machine spec) {
-        int mm = window.n(id);
+        int mm = id.index();
         Mm twin = spec.mms().get(id);
         List<Va> vas = spec.bounds().vaIds();
         return new Mm(
-                IdMap.of(vas, va -> vma(mm, window.n(va))),
+                IdMap.of(vas, va -> vma(mm, va.index())),
                 IdMap.of(
                         vas,
                         va -> narrowed(
                                 id,
-                                pte(mm, window.n(va)),
+                                pte(mm, va.index()),
                                 twin == null ? null : twin.ptes().get(va),
                                 spec)),
                 twin == null ? IdMap.empty(vas) : twin.ghost(),
                 call(mm),
-                IdMap.of(vas, va -> pin(mm, window.n(va))),
-                IdMap.of(vas, va -> leaf(mm, window.n(va), spec)));
+                IdMap.of(vas, va -> pin(mm, va.index())),
+                IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
     }
 
     private @Nullable PinnedPage pin(int mm, int va) {
@@ -351,7 +351,7 @@ final class Abstraction {
         return new Vma(
                 view.vmaProt(mm, va),
                 view.vmaMte(mm, va),
-                offset < 0 ? null : Offset.of(window.offsetOut(offset)),
+                offset < 0 ? null : Offset.of(offset),
                 view.vmaLocked(mm, va),
                 view.vmaDontCopy(mm, va),
                 view.vmaWipeOnFork(mm, va));
@@ -363,14 +363,14 @@ final class Abstraction {
         if (page != null) {
             return new FileEntry.Resident(page);
         }
-        return slot < 0 ? null : new FileEntry.Swapped(slot(slot));
+        return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
     }
 
     private @Nullable Pte pte(int mm, int va) {
         long pte = view.pte(mm, va);
         if (PteCodec.isPresent(pte)) {
             return new Pte.Present(
-                    frame(PteCodec.pfn(pte)),
+                    Pfn.of(PteCodec.pfn(pte)),
                     PteCodec.prot(pte),
                     PteCodec.isTagged(pte),
                     PteCodec.isDirty(pte),
@@ -382,11 +382,11 @@ final class Abstraction {
         }
         if (PteCodec.isMigration(pte)) {
             return new Pte.Migration(
-                    frame(PteCodec.migrationPfn(pte)),
+                    Pfn.of(PteCodec.migrationPfn(pte)),
                     MIGRATIONS[PteCodec.swapType(pte) - PteCodec.FIRST_RESERVED_TYPE],
                     PteCodec.migrationDirty(pte));
         }
-        return PteCodec.isSwap(pte) ? new Pte.Swap(slot(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
+        return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
     }
 
     /** The PTE with the contpte tolerances for the dirty and young bits applied. */
@@ -408,7 +408,7 @@ final class Abstraction {
             Mm twin = spec.mms().get(id);
             for (Va va : twin == null ? List.<Va>of() : spec.bounds().vaIds()) {
                 Pte.Present exact = spec.mm(id).present(va);
-                if (exact != null && !exact.dirty() && view.pteDirty(window.n(id), window.n(va))) {
+                if (exact != null && !exact.dirty() && view.pteDirty(id.index(), va.index())) {
                     out = out.withPte(id, va, exact.withDirty(true));
                 }
             }
@@ -417,60 +417,34 @@ final class Abstraction {
     }
 
     private @Nullable Call call(int mm) {
-        return switch (view.callKind(mm)) {
+        Calls calls = view.calls();
+        Va va = Va.of(calls.va(mm));
+        return switch (calls.kind(mm)) {
             case NONE -> null;
-            case ZAPPING -> new Call.Zapping(va(mm), last(mm), view.callReason(mm));
-            case FORKING -> new Call.Forking(MmId.of(window.mmOut(view.callChild(mm))), va(mm));
-            case PROTECTING -> new Call.Protecting(va(mm), last(mm), view.callClearing(mm));
+            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
+            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
+            case PROTECTING -> new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm));
             case MOVING ->
                 new Call.Moving(
-                        va(mm),
-                        view.callLen(mm),
-                        page(view.callTo(mm)),
-                        view.callSize(mm),
-                        next(mm),
-                        view.callBack(mm));
-            case COPYING ->
-                new Call.Copying(va(mm), frame(view.callFrom(mm)), frame(view.callPage(mm)), view.callUnshare(mm));
+                        va,
+                        calls.len(mm),
+                        Va.of(calls.to(mm)),
+                        calls.size(mm),
+                        calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
+                        calls.back(mm));
+            case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
             case COLLAPSING ->
-                new Call.Collapsing(
-                        va(mm), view.order(view.callPage(mm)), frame(view.callPage(mm)), view.callCopied(mm));
-            case RESERVING ->
-                new Call.Reserving(va(mm), frame(view.callPage(mm)), frame(view.callBlock(mm)), view.callTries(mm));
-            case POKING -> new Call.Poking(frame(view.callPage(mm)));
+                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            case RESERVING -> new Call.Reserving(va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm));
+            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
-                new Call.SwappingIn(va(mm), slot(view.callSlot(mm)), pfn(view.callPage(mm)), view.callBypass(mm));
-            case INSTALLING -> new Call.Installing(va(mm), slot(view.callSlot(mm)), frame(view.callPage(mm)));
+                new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), pfn(calls.page(mm)), calls.bypass(mm));
+            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };
     }
 
-    private Va va(int mm) {
-        return page(view.callVa(mm));
-    }
-
-    private Va last(int mm) {
-        return page(view.callLast(mm));
-    }
-
-    private @Nullable Va next(int mm) {
-        int next = view.callNext(mm);
-        return next < 0 ? null : page(next);
-    }
-
-    private Va page(int va) {
-        return Va.of(window.vaOut(va));
-    }
-
-    private Pfn frame(int pfn) {
-        return Pfn.of(window.frameOut(pfn));
-    }
-
     private @Nullable Pfn pfn(int pfn) {
-        return pfn < 0 ? null : frame(pfn);
-    }
-
-    private SlotId slot(int slot) {
-        return SlotId.of(window.slotOut(slot));
+        return pfn < 0 ? null : Pfn.of(pfn);
     }
 
     private boolean isHead(int pfn) {
@@ -486,13 +460,13 @@ final class Abstraction {
                 to == null ? null : new Destination(to, view.moved(pfn)),
                 view.dirty(pfn),
                 view.writeback(pfn),
-                slot < 0 ? null : slot(slot),
+                slot < 0 ? null : SlotId.of(slot),
                 view.lazyFree(pfn),
                 view.ksm(pfn));
     }
 
     private Page page(Pfn id, Machine spec) {
-        int pfn = window.n(id);
+        int pfn = id.index();
         Page page = content(pfn);
         Page twin = spec.page(id);
         boolean hidden =
@@ -535,7 +509,7 @@ final class Abstraction {
     }
 
     private Slot slot(SlotId id, Machine spec) {
-        SlotState state = view.slotState(window.n(id));
+        SlotState state = view.slotState(id.index());
         return new Slot(state, state == SlotState.IN_USE ? expected(id, spec) : spec.blank());
     }
 
@@ -545,7 +519,7 @@ final class Abstraction {
         for (MmId mm : spec.bounds().mmIds()) {
             for (Va va : spec.bounds().vaIds()) {
                 if (names(mm, va, id)) {
-                    boolean has = view.expectedTags(window.n(mm), window.n(va), window.n(id), tags);
+                    boolean has = view.expectedTags(mm.index(), va.index(), id.index(), tags);
                     Page answer = expected(has, id, expected);
                     if (!answer.equals(expected)) {
                         return answer;
@@ -554,8 +528,8 @@ final class Abstraction {
             }
         }
         for (Offset offset : spec.bounds().offsetIds()) {
-            if (view.fileSlot(window.n(offset)) == window.n(id)) {
-                boolean has = view.expectedFileTags(window.n(offset), window.n(id), tags);
+            if (view.fileSlot(offset.index()) == id.index()) {
+                boolean has = view.expectedFileTags(offset.index(), id.index(), tags);
                 Page answer = expected(has, id, expected);
                 if (!answer.equals(expected)) {
                     return answer;
@@ -566,15 +540,15 @@ final class Abstraction {
     }
 
     private boolean names(MmId mm, Va va, SlotId slot) {
-        return view.alive(window.n(mm))
-                && view.pteSwap(window.n(mm), window.n(va))
-                && view.pteSlot(window.n(mm), window.n(va)) == window.n(slot);
+        return view.alive(mm.index())
+                && view.pteSwap(mm.index(), va.index())
+                && view.pteSlot(mm.index(), va.index()) == slot.index();
     }
 
     /** The content that swap-in would return; {@code has} says whether saved tags were read into {@link #tags}. */
     private Page expected(boolean has, SlotId slot, Page expected) {
-        int cached = view.cachedAt(window.n(slot));
-        Page data = expected.withData(cached < 0 ? view.slotData(window.n(slot)) : 0);
+        int cached = view.cachedAt(slot.index());
+        Page data = expected.withData(cached < 0 ? view.slotData(slot.index()) : 0);
         if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
             return data;
         }
@@ -589,7 +563,7 @@ final class Abstraction {
         Map<String, Long> words = new LinkedHashMap<>();
         for (MmId mm : spec.bounds().mmIds()) {
             for (Va va : spec.bounds().vaIds()) {
-                long word = view.alive(window.n(mm)) ? view.pte(window.n(mm), window.n(va)) : PteCodec.NONE;
+                long word = view.alive(mm.index()) ? view.pte(mm.index(), va.index()) : PteCodec.NONE;
                 if (word != PteCodec.NONE) {
                     words.put(mm + " " + va, word);
                 }

@@ -14,6 +14,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Binds an operation to the {@link Kernel} method of the same name: {@code Reclaim.Unmap} to {@code
@@ -21,8 +22,7 @@ import java.util.Map;
  */
 public final class Binding {
     private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
-    private static final MethodType HANDLE_TYPE =
-            MethodType.methodType(long.class, Kernel.class, Window.class, Op.class);
+    private static final MethodType HANDLE_TYPE = MethodType.methodType(long.class, Kernel.class, Op.class);
     private static final Map<Class<? extends Op>, MethodHandle> METHODS = new HashMap<>();
 
     /** The binding error, or empty. */
@@ -64,11 +64,11 @@ public final class Binding {
         return op;
     }
 
-    /** Calls the method with ids translated by the window, and returns its {@code ResultCode}. */
-    long ask(Kernel kernel, Window window) {
-        HangDetector.begin(window.geometry().slots());
+    /** Calls the method with the operation's arguments, and returns its {@code ResultCode}. */
+    long ask(Kernel kernel) {
+        HangDetector.begin(kernel.view().geometry().slots());
         try {
-            return (long) method.invokeExact(kernel, window, op);
+            return (long) method.invokeExact(kernel, op);
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
@@ -101,29 +101,27 @@ public final class Binding {
         MethodHandle receiver =
                 LOOKUP.unreflectGetter(path).asType(MethodType.methodType(method.getDeclaringClass(), Kernel.class));
         MethodHandle call = MethodHandles.filterArguments(LOOKUP.unreflect(method), 0, receiver);
-        // Each argument is computed from (window, operation); the permutation merges these pairs into one.
+        // Each argument is computed from the operation; the permutation merges its copies into one.
         RecordComponent[] components = type.getRecordComponents();
-        int[] order = new int[1 + 2 * components.length];
+        int[] order = new int[1 + components.length];
         for (int i = components.length - 1; i >= 0; i--) {
             call = MethodHandles.collectArguments(call, 1 + i, argument(components[i], method, i));
-            order[1 + 2 * i] = 1;
-            order[2 + 2 * i] = 2;
+            order[1 + i] = 1;
         }
-        MethodType once = MethodType.methodType(long.class, Kernel.class, Window.class, type);
+        MethodType once = MethodType.methodType(long.class, Kernel.class, type);
         return MethodHandles.permuteArguments(call, once, order).asType(HANDLE_TYPE);
     }
 
-    /** A handle that computes one method argument from the window and the operation. */
+    /** A handle that computes one method argument from the operation. */
     private static MethodHandle argument(RecordComponent components, Method method, int i)
             throws ReflectiveOperationException {
         Class<?> from = components.getType();
         Class<?> to = method.getParameterTypes()[i];
         MethodHandle value = LOOKUP.unreflect(components.getAccessor());
         if (Id.class.isAssignableFrom(from) && to == int.class) {
-            MethodHandle number = LOOKUP.findVirtual(Window.class, "n", MethodType.methodType(int.class, from));
-            return MethodHandles.filterArguments(number, 1, value);
-        }
-        if (from == Op.Alloc.class && to == boolean.class) {
+            MethodHandle index = LOOKUP.findStatic(Binding.class, "index", MethodType.methodType(int.class, Id.class));
+            value = MethodHandles.filterReturnValue(value, index.asType(MethodType.methodType(int.class, from)));
+        } else if (from == Op.Alloc.class && to == boolean.class) {
             MethodType type = MethodType.methodType(boolean.class, Op.Alloc.class);
             value = MethodHandles.filterReturnValue(value, LOOKUP.findStatic(Binding.class, "fails", type));
         } else if (from.isEnum() && to == int.class) {
@@ -132,10 +130,14 @@ public final class Binding {
         } else if (from != to) {
             throw new IllegalArgumentException(method + " does not take " + components);
         }
-        return MethodHandles.dropArguments(value, 0, Window.class);
+        return value;
     }
 
     private static boolean fails(Op.Alloc alloc) {
         return alloc == Op.Alloc.FAILS;
+    }
+
+    private static int index(@Nullable Id id) {
+        return id == null ? Kernel.NONE : id.index();
     }
 }

@@ -32,10 +32,5 @@ public interface Design {
     }
 
     /** Boots a model kernel with this size and swap configuration. */
-    default Kernel boot(Bounds bounds) {
-        return boot(Window.whole(bounds));
-    }
-
-    /** Boots a model kernel with the window's size and swap configuration. */
-    Kernel boot(Window window);
+    Kernel boot(Bounds bounds);
 }

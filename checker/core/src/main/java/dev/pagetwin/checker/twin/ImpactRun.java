@@ -187,7 +187,7 @@ public final class ImpactRun {
     public @Nullable Result step(Op op) {
         try {
             Outcome spec = op.apply(machine);
-            Result answer = other.alone(op, machine);
+            Result answer = other.alone(op);
             ImpactRun next = entered(other, op, machine, spec, answer.text());
             if (next != null) {
                 machine = next.machine;

@@ -20,7 +20,7 @@ import java.util.Objects;
 
 /**
  * Computes the reference counts of {@link Accounting#of} in one pass instead of one per counter. {@code
- * IncrementalComparisonTest} checks that the two agree.
+ * FastComparisonTest} checks that the two agree.
  */
 final class ReferenceCounts {
     private static final int NONE = -1;

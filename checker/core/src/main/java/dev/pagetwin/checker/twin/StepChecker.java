@@ -6,6 +6,7 @@ import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -29,72 +30,60 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class StepChecker {
     private final Kernel kernel;
-    private final Window window;
     private final Abstraction abstraction;
     private final Oracle oracle = new Oracle();
     private final ReferenceCounts counted;
     private final List<HardwareEvent> events = new ArrayList<>();
-    private final CompareInterval pace;
-    private final @Nullable IncrementalComparison increment;
 
-    /** Compares fully after every step. Registers as the kernel's hardware event listener. */
-    public StepChecker(Kernel kernel, Window window) {
-        this(kernel, window, CompareInterval.WHOLE);
-    }
-
-    /** Compares fully only at the given interval. */
-    public StepChecker(Kernel kernel, Window window, CompareInterval pace) {
+    /** Registers as the kernel's hardware event listener. */
+    public StepChecker(Kernel kernel, Bounds bounds) {
         Binding.check();
         this.kernel = kernel;
-        this.window = window;
-        this.pace = pace;
-        this.abstraction = new Abstraction(kernel.view(), window);
-        this.counted = new ReferenceCounts(window.bounds());
-        this.increment =
-                pace.equals(CompareInterval.WHOLE) ? null : new IncrementalComparison(kernel, window, abstraction);
-        kernel.setListener(listener(events, window));
+        this.abstraction = new Abstraction(kernel.view(), bounds);
+        this.counted = new ReferenceCounts(bounds);
+        kernel.setListener(listener(events, bounds));
     }
 
-    private static HardwareListener listener(List<HardwareEvent> events, Window w) {
+    private static HardwareListener listener(List<HardwareEvent> events, Bounds bounds) {
         return new HardwareListener() {
             @Override
             public void allocated(int pfn) {
-                events.add(new HardwareEvent.Allocated(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.Allocated(Pfn.of(pfn)));
             }
 
             @Override
             public void tagsWritten(int pfn) {
-                events.add(new HardwareEvent.TagsWritten(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.TagsWritten(Pfn.of(pfn)));
             }
 
             @Override
             public void flagSet(int pfn) {
-                events.add(new HardwareEvent.FlagSet(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.FlagSet(Pfn.of(pfn)));
             }
 
             @Override
             public void tagsWrittenWithoutStorage(int pfn) {
-                events.add(new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(pfn)));
             }
 
             @Override
             public void dataInvalidated(int block) {
-                events.add(new HardwareEvent.DataInvalidated(Pfn.of(w.frameOut(block))));
+                events.add(new HardwareEvent.DataInvalidated(Pfn.of(block)));
             }
 
             @Override
             public void blockReserved(int block) {
-                events.add(new HardwareEvent.BlockReserved(Pfn.of(w.frameOut(block))));
+                events.add(new HardwareEvent.BlockReserved(Pfn.of(block)));
             }
 
             @Override
             public void tagsInvalidated(int pfn) {
-                events.add(new HardwareEvent.TagsInvalidated(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.TagsInvalidated(Pfn.of(pfn)));
             }
 
             @Override
             public void storageFreed(int pfn) {
-                events.add(new HardwareEvent.StorageFreed(Pfn.of(w.frameOut(pfn))));
+                events.add(new HardwareEvent.StorageFreed(Pfn.of(pfn)));
             }
 
             @Override
@@ -105,15 +94,14 @@ public final class StepChecker {
             @Override
             public void pteWritten(int mm, int va, long was, long now) {
                 events.add(new HardwareEvent.PteWritten(
-                        MmId.of(w.mmOut(mm)), Va.of(w.vaOut(va)),
-                        Abstraction.translation(w, was), Abstraction.translation(w, now)));
+                        MmId.of(mm), Va.of(va),
+                        Abstraction.translation(bounds, was), Abstraction.translation(bounds, now)));
             }
 
             @Override
             public void flushed(int mm, int first, int last, boolean devices) {
                 Set<Agent> agents = devices ? Set.of(Agent.values()) : Set.of(Agent.CPU);
-                events.add(new HardwareEvent.Flushed(
-                        MmId.of(w.mmOut(mm)), Va.of(w.vaOut(first)), Va.of(w.vaOut(last)), agents));
+                events.add(new HardwareEvent.Flushed(MmId.of(mm), Va.of(first), Va.of(last), agents));
             }
         };
     }
@@ -144,10 +132,10 @@ public final class StepChecker {
     }
 
     /** Runs a step without comparison. Returns its result. */
-    public Result alone(Op op, Machine before) {
+    public Result alone(Op op) {
         events.clear();
-        Result answer = Abstraction.result(new Binding(op).ask(kernel, window));
-        seeBlocks(before);
+        Result answer = Abstraction.result(new Binding(op).ask(kernel));
+        seeBlocks();
         return answer;
     }
 
@@ -173,19 +161,15 @@ public final class StepChecker {
      */
     public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
         events.clear();
-        boolean states = compare == Compare.STATE && (increment == null || pace.isStates(step));
         List<Difference> differences = new ArrayList<>();
         try {
-            if (states && !matchesExactly(before)) {
+            if (compare == Compare.STATE && !matchesExactly(before)) {
                 differences.addAll(differences("between steps / ", before, observe(before)));
             }
             boolean rejected = spec.result() instanceof Result.Rejected;
             Snapshot was = compare == Compare.STATE && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
-            if (increment != null) {
-                increment.begin();
-            }
-            Result answer = Abstraction.result(new Binding(op).ask(kernel, window));
-            seeBlocks(before);
+            Result answer = Abstraction.result(new Binding(op).ask(kernel));
+            seeBlocks();
             boolean same = answer.equals(spec.result())
                     || answer.text().equals(spec.result().text());
             if (!same) {
@@ -196,7 +180,7 @@ public final class StepChecker {
                         ? null
                         : diverges(differences, broken(before, observe(spec.machine())), step);
             }
-            Observed after = after(before, spec.machine(), states || !differences.isEmpty(), differences);
+            Observed after = compare(spec.machine(), differences);
             if (was != null && differences.isEmpty() && !was.equals(kernel.snapshot())) {
                 differences.add(new Difference("internal state", "as before the rejection", "changed"));
             }
@@ -214,37 +198,14 @@ public final class StepChecker {
         }
     }
 
-    /** Reads the implementation's state after a step and collects differences. Untouched state is assumed to match. */
-    private Observed after(Machine before, Machine machine, boolean states, List<Difference> differences) {
-        Difference outOfWindowWrite = increment == null ? null : increment.outOfWindowWrite();
-        if (increment != null && !states && outOfWindowWrite == null && increment.agrees(before, machine)) {
-            return new Observed(machine, increment.accounting(machine));
+    /** Returns the implementation's state, and adds its differences from {@code spec}. */
+    private Observed compare(Machine spec, List<Difference> differences) {
+        if (matchesExactly(spec)) {
+            return new Observed(spec, counted.accounting());
         }
-        Observed after = observe(machine);
-        differences.addAll(differences("", machine, after));
-        if (outOfWindowWrite != null) {
-            differences.add(outOfWindowWrite);
-        }
-        return after;
-    }
-
-    /**
-     * Runs one full comparison. The state must be unchanged since the last step.
-     *
-     * @param step the number of steps so far
-     * @return the first divergence, or null
-     */
-    public @Nullable Divergence whole(Machine spec, long step) {
-        try {
-            List<Difference> differences = differences("", spec, observe(spec));
-            if (!differences.isEmpty()) {
-                return diverges(differences, List.of(), step);
-            }
-            kernel.checkRep();
-            return null;
-        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
-            return threw(e, step);
-        }
+        Observed impl = observe(spec);
+        differences.addAll(differences("", spec, impl));
+        return impl;
     }
 
     // ---- fast paths, for states known to match before the step
@@ -256,8 +217,8 @@ public final class StepChecker {
     public boolean resultMatches(Binding op, Machine before, Outcome spec) {
         events.clear();
         try {
-            boolean same = Abstraction.result(op.ask(kernel, window)).equals(spec.result());
-            seeBlocks(before);
+            boolean same = Abstraction.result(op.ask(kernel)).equals(spec.result());
+            seeBlocks();
             return same && (events.isEmpty() || oracle.judge(before, events).isEmpty());
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             return false;
@@ -298,7 +259,7 @@ public final class StepChecker {
      */
     public boolean isRejected(Binding op, Rejection expected) {
         try {
-            return Abstraction.isRejected(op.ask(kernel, window), expected);
+            return Abstraction.isRejected(op.ask(kernel), expected);
         } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
             return false;
         }
@@ -307,14 +268,14 @@ public final class StepChecker {
     // ---- observation
 
     /** Appends an event with the final state of each contpte block that the step wrote. */
-    private void seeBlocks(Machine before) {
+    private void seeBlocks() {
         if (!abstraction.folds()) {
             return;
         }
         Set<HardwareEvent> blocks = new LinkedHashSet<>();
         for (HardwareEvent event : events) {
             if (event instanceof HardwareEvent.PteWritten written) {
-                HardwareEvent block = abstraction.block(written, before.bounds());
+                HardwareEvent block = abstraction.block(written);
                 if (block != null) {
                     blocks.add(block);
                 }

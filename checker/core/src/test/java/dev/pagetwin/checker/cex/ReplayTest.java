@@ -10,7 +10,6 @@ import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.twin.Run;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -48,7 +47,7 @@ class ReplayTest {
 
     private record Named(String name) implements Design {
         @Override
-        public Kernel boot(Window window) {
+        public Kernel boot(Bounds bounds) {
             throw new UnsupportedOperationException("a toy");
         }
     }

@@ -17,17 +17,21 @@ import dev.pagetwin.checker.search.pair.ExplorationResult;
 import dev.pagetwin.checker.search.pair.Question;
 import dev.pagetwin.checker.twin.Binding;
 import dev.pagetwin.checker.twin.Compare;
-import dev.pagetwin.checker.twin.CompareInterval;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.twin.StepChecker;
 import dev.pagetwin.checker.twin.Twin;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.mte.MteCompressed;
+import dev.pagetwin.impl.arch.mte.MteSlab;
+import dev.pagetwin.impl.arch.mte.MteSpilled;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.bulk.TagPattern;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -42,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Supplier;
 
 /** One test run against a mutant. Returns the technique that killed it, or {@link Killer#NONE}. */
 @FunctionalInterface
@@ -67,7 +72,7 @@ interface Check {
             "tiny-adi-migrate");
 
     /** Tag stores whose behaviour differs only with thousands of swapped-out pages. */
-    List<Design> LARGE = List.of(Reference.MTE, StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
+    List<Supplier<ArchHooks>> LARGE = List.of(MteSwapTags::new, MteSlab::new, MteCompressed::new, MteSpilled::new);
 
     int LARGE_PAGES = 4096;
 
@@ -92,8 +97,8 @@ interface Check {
                 runs.add(() -> randomRun(preset.withBounds(own), design));
             }
         }
-        for (Design design : LARGE) {
-            runs.add(() -> large(design));
+        for (Supplier<ArchHooks> design : LARGE) {
+            runs.add(() -> large(design.get()));
         }
         List<Check> searches = new ArrayList<>();
         for (String name : SMALLEST) {
@@ -126,9 +131,9 @@ interface Check {
     /** A random lockstep test that also periodically tries operations that must be rejected. */
     private static Killer randomRun(Preset preset, Design design) {
         List<List<Op>> alphabet = preset.alphabet();
-        Window window = Window.whole(preset.bounds());
-        Kernel kernel = window.enter(design);
-        StepChecker judge = new StepChecker(kernel, window, CompareInterval.TOUCHED);
+        Bounds bounds = preset.bounds();
+        Kernel kernel = design.boot(bounds);
+        StepChecker judge = new StepChecker(kernel, bounds);
         Snapshot earlier = kernel.canSnapshot() ? kernel.snapshot() : null;
         Generator generator = new Generator(preset);
         Random random = new Random(preset.name().hashCode());
@@ -183,11 +188,10 @@ interface Check {
     }
 
     /** Swaps thousands of tagged pages out and into other frames, and compares their tags. */
-    private static Killer large(Design design) {
-        Bounds real = Objects.requireNonNull(Presets.named("real")).bounds();
-        Bounds bounds = real.withProfile(design.profile(real.profile()));
+    private static Killer large(ArchHooks design) {
+        Bounds bounds = Presets.get("real").bounds();
         Geometry geometry = new Geometry(1, LARGE_PAGES, 2 * LARGE_PAGES, LARGE_PAGES, bounds.granules());
-        Kernel kernel = design.boot(new Window(bounds, geometry, 0, 0, 0, 0, 0, 0));
+        Kernel kernel = new Kernel(geometry, new Tuning(true, true), design);
         // The length of a run of equal tags varies by page.
         TagPattern tags = (page, granule) -> (page + granule / (1 + page % bounds.granules())) & 15;
         boolean agrees = kernel.mmap.mmap(0, 0, LARGE_PAGES, Prot.RW, true) == ResultCode.OK

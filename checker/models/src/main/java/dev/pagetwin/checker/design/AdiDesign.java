@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.adi.Adi;
 import dev.pagetwin.impl.arch.adi.AdiRepaired;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import dev.pagetwin.spec.id.Errno;
@@ -65,7 +65,7 @@ public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) imp
     }
 
     @Override
-    public Kernel boot(Window window) {
-        return Reference.boot(window, hooks.get(), paths);
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds, hooks.get(), paths);
     }
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.arch.contpte.ContpteV2;
@@ -10,6 +9,7 @@ import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.path.Core;
 import dev.pagetwin.impl.path.Paths;
 import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 import java.util.function.Function;
@@ -58,10 +58,7 @@ public record ContpteDesign(String name, Paths paths) implements Design {
     }
 
     @Override
-    public Kernel boot(Window window) {
-        return Reference.boot(
-                window.withCont(window.bounds().contPtes()),
-                Reference.hooks(window.bounds().profile()),
-                paths);
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooks(bounds.profile()), paths);
     }
 }

@@ -1,16 +1,19 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
+import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.Core;
 import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.tagstorage.Region;
 import java.util.function.Function;
 
 /**
@@ -30,8 +33,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     }
 
     @Override
-    public Kernel boot(Window window) {
-        return boot(window, hooks.apply(window.bounds().profile()), paths);
+    public Kernel boot(Bounds bounds) {
+        return boot(bounds, hooks.apply(bounds.profile()), paths);
     }
 
     /** The reference's architecture hooks for a swap configuration. */
@@ -43,12 +46,28 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     }
 
     /** Boots a model kernel with these architecture hooks and this core mm code. */
-    public static Kernel boot(Window window, ArchHooks hooks, Paths paths) {
-        Profile profile = window.bounds().profile();
+    public static Kernel boot(Bounds bounds, ArchHooks hooks, Paths paths) {
+        Profile profile = bounds.profile();
         Tuning tuning = new Tuning(
                 profile.slotCache(),
                 profile.device() == Device.SYNC,
                 Tuning.Claim.valueOf(profile.claim().name()));
-        return new Kernel(window.geometry(), tuning, hooks, paths);
+        Geometry geometry = new Geometry(
+                bounds.mms(),
+                bounds.vas(),
+                bounds.pages(),
+                bounds.slots(),
+                bounds.granules(),
+                bounds.offsets(),
+                bounds.order(),
+                bounds.devices(),
+                Math.max(1, bounds.cont()),
+                bounds.regions().stream().map(Reference::region).toList());
+        return new Kernel(geometry, tuning, hooks, paths);
+    }
+
+    /** The region in the implementation's type. */
+    public static TagRegion region(Region r) {
+        return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
     }
 }

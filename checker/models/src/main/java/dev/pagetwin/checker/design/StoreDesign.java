@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteCompressed;
@@ -11,6 +10,7 @@ import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import java.util.function.Function;
@@ -45,7 +45,7 @@ public record StoreDesign(String name, boolean atUnmap, Function<Profile, ArchHo
     }
 
     @Override
-    public Kernel boot(Window window) {
-        return Reference.boot(window, hooks.apply(window.bounds().profile()), Paths.REFERENCE);
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds, hooks.apply(bounds.profile()), Paths.REFERENCE);
     }
 }

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.SaveAt;
 import java.lang.reflect.Constructor;
@@ -134,9 +134,9 @@ public final class UserDesign implements Design {
     }
 
     @Override
-    public Kernel boot(Window window) {
+    public Kernel boot(Bounds bounds) {
         try {
-            return Reference.boot(window, make(constructor), Paths.REFERENCE);
+            return Reference.boot(bounds, make(constructor), Paths.REFERENCE);
         } catch (DesignException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

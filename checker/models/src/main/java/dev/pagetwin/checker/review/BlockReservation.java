@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.review;
 
+import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.impl.TagRegion;
 import dev.pagetwin.impl.arch.tagstorage.BlockRange;
 import dev.pagetwin.impl.arch.tagstorage.RfcBlockRange;
@@ -44,13 +45,7 @@ public final class BlockReservation {
     public record Formula(String name, Function<TagRegion, BlockRange> maker) {
         /** Applies the formula to a tag storage region. */
         public BlockRange in(Region region) {
-            return maker.apply(new TagRegion(
-                    region.memStart(),
-                    region.memPages(),
-                    region.tagStart(),
-                    region.tagPages(),
-                    region.blockPages(),
-                    region.ratio()));
+            return maker.apply(Reference.region(region));
         }
 
         /** Compares the blocks reserved for these pages with the blocks needed. */

@@ -15,12 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Every seeded bug reproduces in a large kernel with 4K, 16K and 64K pages. */
+/** Every seeded bug reproduces with 4K, 16K and 64K pages. */
 class BugsAtFullSizeTest {
-    private static final SpareCapacity ROOM = new SpareCapacity(4, 1000, 20_000, 4, 600, 30);
-
-    /** This bug saves tags to a slot outside the file's bounds, where it is detected at once. */
-    private static final String SEEN_EARLIER = "store-forgets-type";
 
     private static final int[] GRANULES = {256, 1024, 4096};
 
@@ -36,30 +32,12 @@ class BugsAtFullSizeTest {
                     Counterexample cex = read(bug);
                     for (int granules : GRANULES) {
                         Bounds bounds = cex.bounds().withGranules(granules);
-                        Divergence alone = Twin.run(bounds, bug.design(), cex.compare(), cex.ops())
+                        Divergence found = Twin.run(bounds, bug.design(), cex.compare(), cex.ops())
                                 .divergence();
-                        Window window = ROOM.window(bounds, granules + bug.id().hashCode());
-                        Divergence inside = Twin.run(window, bug.design(), cex.compare(), cex.ops())
-                                .divergence();
-                        assertThat(alone).as("%d granules", granules).isNotNull();
-                        assertThat(inside)
-                                .as("%d granules, %s", granules, window)
-                                .isNotNull();
-                        assertThat(alone.failure()).isEqualTo(cex.divergence().failure());
-                        assertThat(alone.step()).isEqualTo(cex.divergence().step());
-                        assertThat(alone.broken()).isEqualTo(cex.divergence().broken());
-                        assertThat(inside.failure()).isEqualTo(cex.divergence().failure());
-                        if (bug.id().equals(SEEN_EARLIER)) {
-                            assertThat(inside.step())
-                                    .isLessThan(cex.divergence().step());
-                            assertThat(inside.differences())
-                                    .isNotEmpty()
-                                    .allMatch(d -> d.path().startsWith("leaked tag storage"));
-                        } else {
-                            assertThat(inside.step()).isEqualTo(cex.divergence().step());
-                            assertThat(inside.broken())
-                                    .isEqualTo(cex.divergence().broken());
-                        }
+                        assertThat(found).as("%d granules", granules).isNotNull();
+                        assertThat(found.failure()).isEqualTo(cex.divergence().failure());
+                        assertThat(found.step()).isEqualTo(cex.divergence().step());
+                        assertThat(found.broken()).isEqualTo(cex.divergence().broken());
                     }
                 }));
     }

@@ -45,7 +45,7 @@ class StepCheckerTest {
     /** A kernel that stores a tag between steps. */
     private static @Nullable Divergence restless() {
         Kernel kernel = Designs.reference().boot(BOUNDS);
-        StepChecker judge = new StepChecker(kernel, Window.whole(BOUNDS));
+        StepChecker judge = new StepChecker(kernel, BOUNDS);
         Machine machine = Machine.boot(BOUNDS);
         int step = 0;
         for (Op op : MAPPED) {
@@ -53,7 +53,7 @@ class StepCheckerTest {
                     .isNull();
             machine = op.apply(machine).machine();
         }
-        new Binding(new Stg(A, V0, 0, 1)).ask(kernel, Window.whole(BOUNDS));
+        new Binding(new Stg(A, V0, 0, 1)).ask(kernel);
         Op next = new Store(A, V0, 1);
         return judge.step(next, machine, next.apply(machine), ++step, Compare.STATE);
     }

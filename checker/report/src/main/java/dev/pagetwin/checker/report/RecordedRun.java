@@ -64,7 +64,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
         Machine spec = twin.machine();
         List<Long> monitored = new ArrayList<>();
         for (int i = 0; i < Monitors.ALL.size(); i++) {
-            monitored.add(twin.oracle().monitored(i));
+            monitored.add(twin.checker().oracle().monitored(i));
         }
         return new Frame(step, new Side(spec, Accounting.of(spec)), impl(twin), implOnly(twin, spec), monitored);
     }
@@ -72,7 +72,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
     /** The state may be unreadable after a crash. */
     private static @Nullable Side impl(Twin twin) {
         try {
-            return new Side(twin.implMachine(), twin.implAccounting());
+            return new Side(twin.implMachine(), twin.checker().implAccounting(twin.machine()));
         } catch (RuntimeException e) {
             return null;
         }
@@ -80,7 +80,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
 
     private static ImplOnlyState implOnly(Twin twin, Machine spec) {
         try {
-            HiddenState hiddenState = twin.hiddenState();
+            HiddenState hiddenState = twin.checker().hiddenState();
             List<String> savedTags = new ArrayList<>();
             for (int slot = 0; slot < spec.bounds().slots(); slot++) {
                 StringBuilder tags = new StringBuilder();
@@ -91,7 +91,7 @@ public record RecordedRun(List<Frame> frames, @Nullable Divergence divergence) {
                 }
                 savedTags.add(tags.toString());
             }
-            return new ImplOnlyState(List.copyOf(savedTags), twin.words());
+            return new ImplOnlyState(List.copyOf(savedTags), twin.checker().words(spec));
         } catch (RuntimeException e) {
             return new ImplOnlyState(List.of(), Map.of());
         }

@@ -2,14 +2,13 @@ package dev.pagetwin.checker.source;
 
 import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.twin.Compare;
-import dev.pagetwin.checker.twin.CompareInterval;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.checker.twin.Observer;
 import dev.pagetwin.checker.twin.Twin;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Presets;
@@ -37,14 +36,9 @@ final class PerSlotStoreInC extends StoreInC {
 
     /** Runs a short random test of whether the store's only state is the saved tags of each slot. */
     static boolean fits(SourceCompiler code) {
-        Window window = Window.whole(Presets.family("tiny-unuse").get(0).bounds());
+        Bounds bounds = Presets.family("tiny-unuse").get(0).bounds();
         PerSlotStoreInC store = new PerSlotStoreInC(code);
-        Twin twin = new Twin(
-                window,
-                Reference.boot(window, store, Paths.REFERENCE),
-                Compare.STATE,
-                Observer.NONE,
-                CompareInterval.WHOLE);
+        Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
         Random random = new Random(1);
         for (int i = 0; i < STEPS; i++) {
             List<Op> enabled = Ops.enabled(twin.machine());

@@ -5,7 +5,6 @@ import dev.pagetwin.checker.twin.Compare;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.Twin;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.checker.wasm.Clang;
 import dev.pagetwin.checker.wasm.SourceException;
 import dev.pagetwin.impl.Kernel;
@@ -207,25 +206,25 @@ public final class SourceDesign implements Design {
     }
 
     @Override
-    public Kernel boot(Window window) {
+    public Kernel boot(Bounds bounds) {
         SourceCompiler c = tables;
         if (c == null) {
-            return Reference.boot(window, hooks(window), Paths.REFERENCE);
+            return Reference.boot(bounds, hooks(bounds), Paths.REFERENCE);
         }
         Paths paths = Paths.REFERENCE.with(
                 PageTables.class,
                 k -> k.geometry.cont() > 1
                         ? new TablesInC(c, k.geometry, k.frames, k.arch)
                         : new PageTables(k.geometry));
-        return Reference.boot(window, hooks(window), paths);
+        return Reference.boot(bounds, hooks(bounds), paths);
     }
 
-    private ArchHooks hooks(Window window) {
+    private ArchHooks hooks(Bounds bounds) {
         if (adi != null) {
             return new AdiInC(adi);
         }
         if (tags == null) {
-            return Reference.hooks(window.bounds().profile());
+            return Reference.hooks(bounds.profile());
         }
         if (!StoreInC.isIn(tags)) {
             return new PagesInC(tags);

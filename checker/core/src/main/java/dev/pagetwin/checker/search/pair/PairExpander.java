@@ -7,7 +7,6 @@ import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.HiddenState;
 import dev.pagetwin.checker.twin.StepChecker;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;
@@ -43,7 +42,7 @@ final class PairExpander extends MachineExpander {
         super(question, moves, judged);
         Bounds bounds = question.preset().bounds();
         this.kernel = design.boot(bounds);
-        this.judge = new StepChecker(kernel, Window.whole(bounds));
+        this.judge = new StepChecker(kernel, bounds);
         this.boot = kernel.snapshot();
         this.possible = new int[moves.size()];
         this.recordWords = 1 + (bounds.granules() + 15) / 16;

@@ -3,8 +3,8 @@ package dev.pagetwin.checker.review.policy;
 import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.review.policy.Policy.Choice;
 import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile.Claim;
 import dev.pagetwin.spec.state.Pfn;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -21,8 +21,8 @@ public record PolicyDesign(Policy policy) implements Design {
     }
 
     @Override
-    public Kernel boot(Window window) {
-        return Reference.boot(window, Reference.hooks(window.bounds().profile()), policy.paths());
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds, Reference.hooks(bounds.profile()), policy.paths());
     }
 
     /** When tag storage is taken back from data use. */

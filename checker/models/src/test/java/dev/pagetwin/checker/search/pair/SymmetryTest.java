@@ -6,7 +6,6 @@ import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.twin.Design;
 import dev.pagetwin.checker.twin.HiddenState;
 import dev.pagetwin.checker.twin.StepChecker;
-import dev.pagetwin.checker.twin.Window;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
@@ -142,7 +141,7 @@ class SymmetryTest {
         MachineCodec codec = new MachineCodec(bounds);
         Design design = question.design();
         Kernel kernel = design == null ? null : design.boot(bounds);
-        StepChecker judge = kernel == null ? null : new StepChecker(kernel, Window.whole(bounds));
+        StepChecker judge = kernel == null ? null : new StepChecker(kernel, bounds);
         var boot = kernel == null ? null : kernel.snapshot();
         List<State> states = new ArrayList<>();
         for (long[] words : all) {

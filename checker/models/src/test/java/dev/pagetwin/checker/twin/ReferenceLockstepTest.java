@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.checker.design.Designs;
-import dev.pagetwin.checker.design.Reference;
 import dev.pagetwin.checker.search.Generator;
-import dev.pagetwin.impl.path.Paths;
-import dev.pagetwin.impl.path.Store;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Mmap;
 import dev.pagetwin.spec.op.ZeroPage;
@@ -25,12 +23,11 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The reference passes regardless of the kernel's size and the window's position in it. */
-class WindowTest {
-    private static final SpareCapacity ROOM = new SpareCapacity(3, 67, 1500, 3, 40, 5);
+/** The reference passes in every preset, and with real page sizes. */
+class ReferenceLockstepTest {
 
     @TestFactory
-    Stream<DynamicTest> theReferenceAgreesInALargerKernel() {
+    Stream<DynamicTest> theReferenceAgreesInEveryPreset() {
         return Presets.ALL.stream()
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
                     Generator generator = new Generator(preset);
@@ -38,9 +35,8 @@ class WindowTest {
                 }));
     }
 
-    /** Hardware events must use window-relative ids too. */
     @TestFactory
-    Stream<DynamicTest> aDesignThatFoldsAgreesInALargerKernel() {
+    Stream<DynamicTest> contpteAgreesInEveryPreset() {
         return Presets.ALL.stream()
                 .filter(preset -> preset.bounds().contPtes() > 1)
                 .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
@@ -50,36 +46,9 @@ class WindowTest {
     }
 
     @Test
-    void theZeroPageIsNoFrameOfTheWindow() {
-        Preset small = Objects.requireNonNull(Presets.named("small-mix"));
-        Window window = ROOM.window(small.bounds().withCont(2), 1);
-        assertThat(window.frame()).isPositive();
-        writesToTheZeroPage(window);
-    }
-
-    @Test
     void theZeroPageIsNotTheFirstFrame() {
         Preset small = Objects.requireNonNull(Presets.named("small-mix"));
-        writesToTheZeroPage(Window.whole(small.bounds().withCont(2)));
-    }
-
-    @Test
-    void reportsAWriteOutsideTheWindow() {
-        Window window =
-                ROOM.window(Objects.requireNonNull(Presets.named("tiny-swap")).bounds(), 1);
-        assertThat(window.frame()).isPositive();
-        Paths stray = Paths.REFERENCE.with(Store.class, core -> new Store(core) {
-            @Override
-            public long store(int mm, int va, int data) {
-                k.frames.setData(0, k.frames.data(0));
-                return super.store(mm, va, data);
-            }
-        });
-        Design design = new Reference("stray-store", Reference::hooks, stray);
-        Twin twin = new Twin(window, design, Compare.STATE, Observer.NONE, CompareInterval.TOUCHED);
-        Divergence found = twin.step(new dev.pagetwin.spec.op.Store(MmId.of(0), Va.of(0), 1));
-        assertThat(Objects.requireNonNull(found).differences())
-                .containsExactly(new Difference("the background", "unchanged", "frame 0 was written to"));
+        writesToTheZeroPage(small.bounds().withCont(2));
     }
 
     @ParameterizedTest
@@ -91,8 +60,8 @@ class WindowTest {
         IntStream.range(0, 15).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
     }
 
-    private static void writesToTheZeroPage(Window window) {
-        Twin twin = new Twin(window, ContpteDesign.PER_PAGE, Compare.STATE, Observer.NONE);
+    private static void writesToTheZeroPage(Bounds bounds) {
+        Twin twin = new Twin(bounds, ContpteDesign.PER_PAGE, Compare.STATE, Observer.NONE);
         MmId mm = MmId.of(0);
         Va va = Va.of(0);
         assertThat(twin.step(new Mmap(mm, va, 1, Prot.RW, true))).isNull();
@@ -101,8 +70,8 @@ class WindowTest {
     }
 
     private static void agrees(Preset preset, Generator generator, int seed, Design design) {
-        Window window = ROOM.window(preset.bounds(), seed);
-        Twin twin = new Twin(window, design, Compare.STATE, Observer.NONE);
+        Bounds bounds = preset.bounds();
+        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
         Generator.RandomRun randomRun = generator.randomRun(seed);
         for (int i = 0; i < 60; i++) {
             assertThat(twin.step(randomRun.next(twin.machine()))).isNull();
