@@ -55,8 +55,6 @@ class HostileCheckpointTest {
         assertThat(refusal("(?<=counts\":\\[)\\d+", "1073741819")).matches("keys-\\d+ has \\d+ bytes instead .*");
         assertThat(refusal("(?<=\\{\"levels\":)\\d+", "1000000000"))
                 .startsWith("it has the links of 1000000000 levels");
-        assertThat(refusal("(deadlock\":\\[)", "$1{\"level\":2147483647,\"position\":0}"))
-                .startsWith("it refers to a state at depth 2147483647 of");
         assertThat(refusal("(?<=number\":)\\d+", "2147483647")).isEqualTo("the manifest cannot be read");
         assertThat(refusal("(?<=counters\":\\[)", "1,")).isEqualTo("'counters' has 2 numbers instead of 1");
         assertThat(refusal("(frontier..)\\{.*?}", "$1null")).startsWith("found another format");

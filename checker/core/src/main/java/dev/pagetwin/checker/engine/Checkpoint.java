@@ -116,7 +116,6 @@ final class Checkpoint implements AutoCloseable {
     }
 
     private void saveManifest(Totals totals) throws IOException {
-        StateId deadlock = totals.deadlock;
         List<Manifest.Keys> keys = keyFiles.stream()
                 .map(file -> new Manifest.Keys(
                         file.name(),
@@ -128,8 +127,6 @@ final class Checkpoint implements AutoCloseable {
                 number,
                 totals.levels(),
                 totals.transitions,
-                totals.deadlocks,
-                deadlock == null ? List.of() : List.of(deadlock),
                 totals.enabled,
                 totals.taken,
                 totals.fresh,
@@ -193,14 +190,6 @@ final class Checkpoint implements AutoCloseable {
             totals.addLevel(count("levels", states));
         }
         totals.transitions = count("transitions", m.transitions());
-        totals.deadlocks = count("deadlocks", m.deadlocks());
-        for (StateId state : m.deadlock()) {
-            if (state.level() < 0 || state.level() > totals.depth() || state.position() < 0) {
-                throw new CheckpointException(
-                        "it refers to a state at depth " + state.level() + " of " + totals.depth());
-            }
-            totals.deadlock = state;
-        }
         addCounts("enabled", totals.enabled, m.enabled());
         addCounts("taken", totals.taken, m.taken());
         addCounts("fresh", totals.fresh, m.fresh());

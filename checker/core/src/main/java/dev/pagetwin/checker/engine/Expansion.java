@@ -77,9 +77,8 @@ final class Expansion implements Sink {
 
     private boolean expand(int state, long[] words, int at, int length) {
         expander.load(words, at, length);
-        String broken = expander.violation();
-        if (broken != null) {
-            violations.badState(first + state, broken);
+        if (expander.violation() != null) {
+            violations.badState(first + state);
             return false;
         }
         parent = state;
@@ -90,10 +89,6 @@ final class Expansion implements Sink {
             throw new IllegalStateException("a state has more than " + Successors.MAX_ORDINALS + " successors");
         }
         tally.transitions += ordinal;
-        if (ordinal == 0) {
-            tally.deadlocks++;
-            tally.firstDeadlock = Math.min(tally.firstDeadlock, first + state);
-        }
         return true;
     }
 
@@ -194,7 +189,7 @@ final class Expansion implements Sink {
 
     @Override
     public void broken(int action, String property) {
-        violations.badStep(first + parent, ordinal++, property);
+        violations.badStep(first + parent, ordinal++);
         cover(action);
     }
 

@@ -40,7 +40,7 @@ record FrontierFile(String name, long length, long checksum) {
                 }
                 states += left;
                 for (; left > 0; left--) {
-                    p.restoreFrontier(restored.next(in), 0);
+                    p.restoreFrontier(restored.next(in));
                 }
             }
             if (in.position() != length) {

@@ -8,27 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A file of sorted keys: one run for each partition, one after the other. */
-final class KeyFile implements AutoCloseable {
+record KeyFile(String name, long checksum, FileChannel channel, List<KeyRun> runs) implements AutoCloseable {
     /** Maximum size of a partition's keys in words: they must fit in an array. */
     static final int MAX = Integer.MAX_VALUE - 8;
 
     /** Supplies the sorted keys of a partition. */
     interface KeySource {
         long[] keys(int partition) throws IOException;
-    }
-
-    private final String name;
-    private final long checksum;
-    private final FileChannel channel;
-    private final List<KeyRun> runs;
-    private final long keys;
-
-    private KeyFile(String name, long checksum, FileChannel channel, List<KeyRun> runs) {
-        this.name = name;
-        this.checksum = checksum;
-        this.channel = channel;
-        this.runs = runs;
-        this.keys = runs.stream().mapToLong(KeyRun::count).sum();
     }
 
     static KeyFile write(SearchDirectory directory, String name, int partitions, int width, KeySource source)
@@ -92,25 +78,13 @@ final class KeyFile implements AutoCloseable {
         return new KeyFile(name, checksum, channel, runs);
     }
 
-    String name() {
-        return name;
-    }
-
-    long checksum() {
-        return checksum;
-    }
-
     KeyRun run(int partition) {
         return runs.get(partition);
     }
 
-    List<KeyRun> runs() {
-        return runs;
-    }
-
     /** The number of keys. */
     long keys() {
-        return keys;
+        return runs.stream().mapToLong(KeyRun::count).sum();
     }
 
     @Override

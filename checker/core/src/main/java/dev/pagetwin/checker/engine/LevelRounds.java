@@ -107,16 +107,11 @@ final class LevelRounds {
     }
 
     /** Adds the statistics of a finished level to the totals. */
-    void collect(int depth) {
+    void collect() {
         Totals totals = space.totals();
-        long first = Long.MAX_VALUE;
         for (Expansion expansion : expansions) {
             totals.add(expansion.tally());
-            first = Math.min(first, expansion.tally().firstDeadlock);
             expansion.tally().clear();
-        }
-        if (totals.deadlock == null && Violations.isSome(first)) {
-            totals.deadlock = new StateId(depth, first);
         }
     }
 

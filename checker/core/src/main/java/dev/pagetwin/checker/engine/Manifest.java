@@ -10,15 +10,12 @@ import java.util.Map;
  * A checkpoint's statistics, and the sizes and checksums of its other files.
  *
  * @param identity what must be equal for a search to resume from it
- * @param deadlock the first deadlock, if there is one
  */
 record Manifest(
         Map<String, String> identity,
         int number,
         long[] levels,
         long transitions,
-        long deadlocks,
-        List<StateId> deadlock,
         long[] enabled,
         long[] taken,
         long[] fresh,

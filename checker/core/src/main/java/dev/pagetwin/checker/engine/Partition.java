@@ -327,8 +327,8 @@ final class Partition {
     }
 
     /** Puts a state of a saved frontier back. */
-    void restoreFrontier(long[] words, int at) throws IOException {
-        frontier.addFrom(words, at);
+    void restoreFrontier(long[] words) throws IOException {
+        frontier.addFrom(words, 0);
         if (onDisk && frontier.held() > settings.diskQueueBytes()) {
             frontier.spill(spill);
         }

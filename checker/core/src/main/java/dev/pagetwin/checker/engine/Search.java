@@ -84,14 +84,12 @@ public final class Search {
             boolean more = space.frontier() > 0;
             while (more) {
                 rounds.level(() -> report(rounds));
-                SearchResult.Violation bad = badState();
-                if (bad != null) {
-                    return outcome(SearchResult.Status.VIOLATED, bad, null);
-                }
                 int depth = totals.depth();
-                more = space.finishLevel(pool) > 0;
-                rounds.collect(depth);
-                bad = badStep(depth);
+                if (!violations.isStopped()) {
+                    more = space.finishLevel(pool) > 0;
+                    rounds.collect();
+                }
+                SearchResult.Violation bad = new Tracer(model, space::origin).violation(violations, depth);
                 if (bad != null) {
                     return outcome(SearchResult.Status.VIOLATED, bad, null);
                 }
@@ -111,34 +109,13 @@ public final class Search {
         }
     }
 
-    private SearchResult.@Nullable Violation badState() throws IOException {
-        long position = violations.state();
-        if (!Violations.isSome(position)) {
-            return null;
-        }
-        Trace trace =
-                new Tracer(model, space::origin).to(new StateId(space.totals().depth(), position));
-        return new SearchResult.Violation(violations.stateProperty(), trace);
-    }
-
-    private SearchResult.@Nullable Violation badStep(int depth) throws IOException {
-        long position = violations.step();
-        if (!Violations.isSome(position)) {
-            return null;
-        }
-        Trace trace = new Tracer(model, space::origin).beyond(new StateId(depth, position), violations.ordinal());
-        return new SearchResult.Violation(violations.stepProperty(), trace);
-    }
-
     private SearchResult outcome(
-            SearchResult.Status status, SearchResult.@Nullable Violation violation, @Nullable String reason)
-            throws IOException {
+            SearchResult.Status status, SearchResult.@Nullable Violation violation, @Nullable String reason) {
         return SearchResult.of(
                 model,
                 space.totals(),
                 status,
                 violation,
-                new Tracer(model, space::origin),
                 reason,
                 status == SearchResult.Status.INCOMPLETE || options.checkpoint() != null ? space.resumable() : null);
     }
@@ -158,7 +135,6 @@ public final class Search {
                         (distinct - resumedFrom) / seconds,
                         space.memory(),
                         space.disk(),
-                        Forecast.left(totals.levels()),
-                        SearchResult.odds(model, distinct)));
+                        Forecast.left(totals.levels())));
     }
 }

@@ -10,15 +10,6 @@ package dev.pagetwin.checker.engine;
  * @param memory memory use in bytes
  * @param disk disk use in bytes
  * @param left the estimated number of remaining states, or -1 if unknown
- * @param collisionOdds the probability that a hash collision has hidden a state
  */
 public record SearchProgress(
-        int depth,
-        long queue,
-        long distinct,
-
-        double statesPerSecond,
-        long memory,
-        long disk,
-        long left,
-        double collisionOdds) {}
+        int depth, long queue, long distinct, double statesPerSecond, long memory, long disk, long left) {}

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.engine;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,11 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param distinct states reached, including the last level
  * @param transitions successors of the expanded states
  * @param levels the number of new states at each depth
- * @param deadlocks states without a successor
  * @param actions coverage per action
  * @param counters the values of {@link Model#counters()}
  * @param violation the first violation, or null
- * @param deadlock a shortest trace to a deadlock, or null
  * @param reason why the search is incomplete, or null
  * @param checkpoint the directory to resume from, or null
  * @param collisionOdds the probability that a hash collision hid a state; 0 for exact keys
@@ -27,11 +24,9 @@ public record SearchResult(
         long distinct,
         long transitions,
         List<Long> levels,
-        long deadlocks,
         List<Coverage> actions,
         List<Long> counters,
         @Nullable Violation violation,
-        @Nullable Trace deadlock,
         @Nullable String reason,
         @Nullable Path checkpoint,
         double collisionOdds) {
@@ -40,11 +35,8 @@ public record SearchResult(
             Totals totals,
             Status status,
             @Nullable Violation violation,
-            Tracer tracer,
             @Nullable String reason,
-            @Nullable Path checkpoint)
-            throws IOException {
-        StateId deadlock = totals.deadlock;
+            @Nullable Path checkpoint) {
         List<Coverage> coverage = new ArrayList<>();
         List<String> actions = model.actions();
         for (int i = 0; i < actions.size(); i++) {
@@ -55,23 +47,16 @@ public record SearchResult(
                 totals.distinct(),
                 totals.transitions,
                 boxed(totals.levels()),
-                totals.deadlocks,
                 coverage,
                 boxed(totals.counters),
                 violation,
-                deadlock == null ? null : tracer.to(deadlock),
                 reason,
                 checkpoint,
-                odds(model, totals.distinct()));
+                model.keys() == Model.Keys.EXACT ? 0 : Fingerprint.collisionOdds(totals.distinct()));
     }
 
     private static List<Long> boxed(long[] values) {
         return Arrays.stream(values).boxed().toList();
-    }
-
-    /** The probability that a hash collision hid one of the states. */
-    static double odds(Model model, long states) {
-        return model.keys() == Model.Keys.EXACT ? 0 : Fingerprint.collisionOdds(states);
     }
 
     /** How a search ends. */

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /** Encodes the statistics and violations from expanding one slice as 64-bit words. */
 final class SliceReport {
-    private static final int HEAD = 6;
+    private static final int HEAD = 4;
 
     private SliceReport() {}
 
@@ -12,11 +12,9 @@ final class SliceReport {
         int actions = tally.enabled.length;
         long[] words = new long[HEAD + 2 * actions + tally.counters.length];
         words[0] = tally.transitions;
-        words[1] = tally.deadlocks;
-        words[2] = tally.firstDeadlock;
-        words[3] = violations.state();
-        words[4] = violations.step();
-        words[5] = violations.ordinal();
+        words[1] = violations.state();
+        words[2] = violations.step();
+        words[3] = violations.ordinal();
         System.arraycopy(tally.enabled, 0, words, HEAD, actions);
         System.arraycopy(tally.taken, 0, words, HEAD + actions, actions);
         System.arraycopy(tally.counters, 0, words, HEAD + 2 * actions, tally.counters.length);
@@ -30,13 +28,11 @@ final class SliceReport {
         }
         int actions = tally.enabled.length;
         tally.transitions += words[from];
-        tally.deadlocks += words[from + 1];
-        tally.firstDeadlock = Math.min(tally.firstDeadlock, words[from + 2]);
-        if (Violations.isSome(words[from + 3])) {
-            violations.badState(words[from + 3], "");
+        if (Violations.isSome(words[from + 1])) {
+            violations.badState(words[from + 1]);
         }
-        if (Violations.isSome(words[from + 4])) {
-            violations.badStep(words[from + 4], (int) words[from + 5], "");
+        if (Violations.isSome(words[from + 2])) {
+            violations.badStep(words[from + 2], (int) words[from + 3]);
         }
         int at = from + HEAD;
         Totals.add(tally.enabled, Arrays.copyOfRange(words, at, at + actions));

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.engine;
 
 import java.io.IOException;
 import java.util.List;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Coordinates a distributed search: aggregates each level's {@link Slice} results, as {@link Search} does for threads.
@@ -37,6 +36,7 @@ public final class SlicedSearch {
 
     /** Aggregates the summaries of all slices. Call once for the initial states, then after each level. */
     public void take(List<long[]> summaries) {
+        expanded = totals.depth();
         int actions = model.actions().size();
         for (long[] summary : summaries) {
             SliceReport.add(summary, Slice.HEAD + actions, tally, violations);
@@ -45,15 +45,13 @@ public final class SlicedSearch {
             more = false;
             return;
         }
-        int depth = totals.depth();
-        expanded = depth;
         long states = 0;
         long bytes = 0;
         long[] fresh = new long[actions];
         for (long[] summary : summaries) {
             states += summary[0];
             bytes += summary[1];
-            for (int i = 0; depth >= 0 && i < actions; i++) {
+            for (int i = 0; expanded >= 0 && i < actions; i++) {
                 fresh[i] += summary[Slice.HEAD + i];
             }
         }
@@ -62,9 +60,6 @@ public final class SlicedSearch {
             totals.addLevel(states);
         }
         totals.add(tally);
-        if (totals.deadlock == null && Violations.isSome(tally.firstDeadlock)) {
-            totals.deadlock = new StateId(depth, tally.firstDeadlock);
-        }
         tally.clear();
         more = states > 0 && !Violations.isSome(violations.step());
         report(states, bytes);
@@ -77,33 +72,13 @@ public final class SlicedSearch {
         long distinct = totals.distinct();
         double seconds = (System.nanoTime() - started) / 1e9;
         observer.at(new SearchProgress(
-                totals.depth(),
-                states,
-                distinct,
-                distinct / seconds,
-                bytes,
-                0,
-                Forecast.left(totals.levels()),
-                SearchResult.odds(model, distinct)));
+                totals.depth(), states, distinct, distinct / seconds, bytes, 0, Forecast.left(totals.levels())));
     }
 
     /** The search result. Call once {@link #hasMore} is false. */
     public SearchResult outcome(Origins origins) throws IOException {
-        Tracer tracer = new Tracer(model, origins);
-        SearchResult.Violation violation = violation(tracer);
+        SearchResult.Violation violation = new Tracer(model, origins).violation(violations, expanded);
         SearchResult.Status status = violation == null ? SearchResult.Status.EXHAUSTED : SearchResult.Status.VIOLATED;
-        return SearchResult.of(model, totals, status, violation, tracer, null, null);
-    }
-
-    private SearchResult.@Nullable Violation violation(Tracer tracer) throws IOException {
-        if (Violations.isSome(violations.state())) {
-            Trace trace = tracer.to(new StateId(totals.depth(), violations.state()));
-            return new SearchResult.Violation(tracer.brokenState(trace), trace);
-        }
-        if (Violations.isSome(violations.step())) {
-            Trace trace = tracer.beyond(new StateId(expanded, violations.step()), violations.ordinal());
-            return new SearchResult.Violation(tracer.brokenStep(trace), trace);
-        }
-        return null;
+        return SearchResult.of(model, totals, status, violation, null, null);
     }
 }

@@ -8,8 +8,6 @@ final class Tally {
     final long[] taken;
     final long[] counters;
     long transitions;
-    long deadlocks;
-    long firstDeadlock = Long.MAX_VALUE;
 
     Tally(int actions, int counters) {
         this.enabled = new long[actions];
@@ -22,7 +20,5 @@ final class Tally {
         Arrays.fill(taken, 0);
         Arrays.fill(counters, 0);
         transitions = 0;
-        deadlocks = 0;
-        firstDeadlock = Long.MAX_VALUE;
     }
 }

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.engine;
 
 import java.util.Arrays;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Cumulative statistics of the finished search levels. */
 final class Totals {
@@ -10,10 +9,6 @@ final class Totals {
     final long[] fresh;
     final long[] counters;
     long transitions;
-    long deadlocks;
-
-    @Nullable
-    StateId deadlock;
 
     private long[] levels = {};
 
@@ -46,7 +41,6 @@ final class Totals {
     /** Adds one worker's statistics for a level. */
     void add(Tally tally) {
         transitions += tally.transitions;
-        deadlocks += tally.deadlocks;
         add(enabled, tally.enabled);
         add(taken, tally.taken);
         add(counters, tally.counters);

@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.engine;
 
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -18,76 +20,44 @@ final class Tracer {
         this.origins = origins;
     }
 
-    Trace to(StateId place) throws IOException {
-        int[] ordinals = ordinals(place);
+    /** The first violation that expanding this level has found, with a shortest trace; null if there is none. */
+    SearchResult.@Nullable Violation violation(Violations found, int level) throws IOException {
+        boolean inState = Violations.isSome(found.state());
+        if (!inState && !Violations.isSome(found.step())) {
+            return null;
+        }
+        Deque<Integer> ordinals = ordinals(level, inState ? found.state() : found.step());
+        if (!inState) {
+            ordinals.addLast(found.ordinal());
+        }
         Expander expander = model.expander();
         Picker picker = new Picker(model.payloadWords());
-        picker.want(ordinals[0]);
+        picker.want(ordinals.removeFirst());
         expander.initial(picker);
         long[] initial = picker.state();
         List<Trace.Step> steps = new ArrayList<>();
-        long[] state = initial;
-        for (int level = 1; level <= place.level(); level++) {
-            picker.want(ordinals[level]);
-            expander.load(state, 0, state.length);
+        for (int ordinal : ordinals) {
+            expander.load(picker.state(), 0, picker.state().length);
+            picker.want(ordinal);
             expander.expand(picker);
-            state = picker.state();
-            steps.add(new Trace.Step(picker.action(), ordinals[level], state));
+            steps.add(new Trace.Step(picker.action, ordinal, picker.state()));
         }
-        return new Trace(initial, steps);
-    }
-
-    /** The trace to a state, extended by one violating transition. */
-    Trace beyond(StateId place, int ordinal) throws IOException {
-        Trace trace = to(place);
-        long[] state = state(trace, place.level());
-        Expander expander = model.expander();
-        Picker picker = new Picker(model.payloadWords());
-        picker.want(ordinal);
-        expander.load(state, 0, state.length);
-        expander.expand(picker);
-        List<Trace.Step> steps = new ArrayList<>(trace.steps());
-        steps.add(new Trace.Step(picker.action(), ordinal, picker.state()));
-        return new Trace(trace.initial(), steps);
-    }
-
-    /** The property violated by the last state of a trace. */
-    String brokenState(Trace trace) {
-        long[] state = state(trace, trace.length());
-        Expander expander = model.expander();
-        expander.load(state, 0, state.length);
-        return found(expander.violation());
-    }
-
-    /** The property violated by the last transition of a trace. */
-    String brokenStep(Trace trace) {
-        int last = trace.length() - 1;
-        long[] before = state(trace, last);
-        Expander expander = model.expander();
-        Picker picker = new Picker(model.payloadWords());
-        picker.want(trace.steps().get(last).ordinal());
-        expander.load(before, 0, before.length);
-        expander.expand(picker);
-        return found(picker.property);
-    }
-
-    private static long[] state(Trace trace, int level) {
-        return level == 0 ? trace.initial() : trace.steps().get(level - 1).state();
-    }
-
-    private static String found(@Nullable String property) {
+        if (inState) {
+            expander.load(picker.state(), 0, picker.state().length);
+        }
+        String property = inState ? expander.violation() : picker.property;
         if (property == null) {
             throw new IllegalStateException("the model's property check is not deterministic");
         }
-        return property;
+        return new SearchResult.Violation(property, new Trace(initial, steps));
     }
 
-    private int[] ordinals(StateId place) throws IOException {
-        int[] ordinals = new int[place.level() + 1];
-        long position = place.position();
-        for (int level = place.level(); level >= 0; level--) {
+    private Deque<Integer> ordinals(int depth, long state) throws IOException {
+        Deque<Integer> ordinals = new ArrayDeque<>();
+        long position = state;
+        for (int level = depth; level >= 0; level--) {
             Origins.Origin origin = origins.of(level, position);
-            ordinals[level] = origin.ordinal();
+            ordinals.addFirst(origin.ordinal());
             position = origin.parent();
         }
         return ordinals;
@@ -108,10 +78,6 @@ final class Tracer {
         private void want(int ordinal) {
             wanted = ordinal;
             action = -1;
-        }
-
-        private int action() {
-            return action;
         }
 
         private long[] state() {

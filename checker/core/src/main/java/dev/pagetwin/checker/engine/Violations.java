@@ -14,10 +14,8 @@ final class Violations {
     private volatile boolean stop;
     private volatile boolean cut;
     private long state = NONE;
-    private String stateProperty = "";
     private long step = NONE;
     private int ordinal;
-    private String stepProperty = "";
 
     /** For a search that cannot be cancelled. */
     Violations() {
@@ -29,19 +27,15 @@ final class Violations {
         this.wanted = wanted;
     }
 
-    synchronized void badState(long position, String property) {
-        if (position < state) {
-            state = position;
-            stateProperty = property;
-        }
+    synchronized void badState(long position) {
+        state = Math.min(state, position);
         stop = true;
     }
 
-    synchronized void badStep(long position, int successor, String property) {
+    synchronized void badStep(long position, int successor) {
         if (position < step || position == step && successor < ordinal) {
             step = position;
             ordinal = successor;
-            stepProperty = property;
         }
     }
 
@@ -73,20 +67,12 @@ final class Violations {
         return state;
     }
 
-    synchronized String stateProperty() {
-        return stateProperty;
-    }
-
     synchronized long step() {
         return step;
     }
 
     synchronized int ordinal() {
         return ordinal;
-    }
-
-    synchronized String stepProperty() {
-        return stepProperty;
     }
 
     static boolean isSome(long position) {

@@ -28,7 +28,6 @@ class SearchTest {
         assertThat(found.distinct()).isEqualTo(dials.states());
         assertThat(found.transitions()).isEqualTo(4 * dials.states());
         assertThat(found.levels()).hasSize(dials.levels());
-        assertThat(found.deadlocks()).isZero();
         assertThat(found.counters()).containsExactly(4 * dials.states() / 9);
         SearchResult.Coverage first = found.actions().get(0);
         SearchResult.Coverage others = found.actions().get(1);
@@ -94,18 +93,12 @@ class SearchTest {
         List<Long> levels = new ArrayList<>();
         Set<Integer> seen = new HashSet<>(List.of(0, 1));
         long transitions = 0;
-        long deadlocks = 0;
-        int firstDeadlock = -1;
         for (List<Integer> level = List.of(1, 0); !level.isEmpty(); ) {
             levels.add((long) level.size());
             List<Integer> next = new ArrayList<>();
             for (int node : level) {
                 List<Integer> to = tangle.successors(node);
                 transitions += to.size();
-                if (to.isEmpty()) {
-                    deadlocks++;
-                    firstDeadlock = firstDeadlock < 0 ? levels.size() - 1 : firstDeadlock;
-                }
                 to.stream().filter(seen::add).forEach(next::add);
             }
             level = next;
@@ -114,15 +107,6 @@ class SearchTest {
         assertThat(found.distinct()).isEqualTo(seen.size());
         assertThat(found.levels()).isEqualTo(levels);
         assertThat(found.transitions()).isEqualTo(transitions);
-        assertThat(found.deadlocks()).isEqualTo(deadlocks);
-        Trace trace = found.deadlock();
-        assertThat(trace.length()).isEqualTo(firstDeadlock);
-        int node = (int) trace.initial()[0];
-        for (Trace.Step step : trace.steps()) {
-            node = tangle.successors(node).get(step.ordinal());
-            assertThat(step.state()[0]).isEqualTo(node);
-        }
-        assertThat(tangle.successors(node)).isEmpty();
     }
 
     @Test
@@ -131,7 +115,6 @@ class SearchTest {
         Dials dials = new Dials(4, 9, Dials.Form.FIXED);
         new Search(dials, OPTIONS.withObserver(reports::add)).run();
         assertThat(reports).hasSize(dials.levels() + 1);
-        assertThat(reports.get(0).collisionOdds()).isPositive();
         assertThat(reports.get(0).depth()).isZero();
         assertThat(reports.get(dials.levels()).queue()).isZero();
         assertThat(reports.get(dials.levels()).distinct()).isEqualTo(dials.states());
