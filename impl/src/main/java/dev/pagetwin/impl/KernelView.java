@@ -246,7 +246,7 @@ public final class KernelView {
      */
     public void tags(@PfnNo int pfn, byte[] packed, byte[] tagsOut) {
         k.tagAccess.readTags(pfn, packed);
-        NibbleTags.unpack(packed, 0, tagsOut);
+        NibbleTags.unpack(packed, tagsOut);
     }
 
     /** The raw tag memory of a granule. */

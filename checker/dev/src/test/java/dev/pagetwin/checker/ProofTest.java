@@ -59,11 +59,11 @@ public class ProofTest {
             class Numbers {
                 @PfnNo int[] frames = new @PfnNo int[4];
 
-                void store(@PfnNo int pfn, @SlotNo int slot, @VpnNo int vpn, @BlockNo int block) {
+                void store(@PfnNo int pfn, @SlotNo int slot, @VpnNo int vpn) {
                     frames[vpn] = pfn;
                     frames[vpn] = slot;         // error: assignment
                     @PfnNo int first = vpn;     // error: assignment
-                    @VpnNo int third = block;   // error: assignment
+                    @VpnNo int third = slot;    // error: assignment
                     frames[slot] = frames[vpn];
                 }
 
@@ -76,11 +76,11 @@ public class ProofTest {
 
                 void take(@SlotNo long slot) {}
 
-                record Entry(@BlockNo int block) {}
+                record Entry(@SlotNo int slot) {}
 
-                @BlockNo int block(Entry entry, @PfnNo int pfn) {
+                @SlotNo int slot(Entry entry, @PfnNo int pfn) {
                     new Entry(pfn);             // error: argument
-                    return entry.block();
+                    return entry.slot();
                 }
 
                 boolean plainUse(@PfnNo long pfn, long word) {
@@ -90,8 +90,7 @@ public class ProofTest {
             """;
 
     /** The kinds of number that are kept apart. */
-    private static final List<String> NUMBERS = Stream.of(
-                    "IdUnknown", "PfnNo", "SlotNo", "VpnNo", "BlockNo", "IdBottom")
+    private static final List<String> NUMBERS = Stream.of("IdUnknown", "PfnNo", "SlotNo", "VpnNo", "IdBottom")
             .map("dev.pagetwin.spec.id."::concat)
             .toList();
 

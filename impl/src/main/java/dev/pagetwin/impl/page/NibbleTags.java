@@ -17,9 +17,9 @@ public final class NibbleTags {
     }
 
     /** Unpacks the tags at byte offset {@code base} to one byte per granule. */
-    public static void unpack(byte[] packed, int base, byte[] out) {
+    public static void unpack(byte[] packed, byte[] out) {
         for (int granule = 0; granule < out.length; granule++) {
-            out[granule] = (byte) get(packed, base, granule);
+            out[granule] = (byte) get(packed, 0, granule);
         }
     }
 

@@ -9,7 +9,6 @@ import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** PTE batching for large folios ({@code folio_pte_batch}). */
 public class Batch extends KernelPath {
@@ -63,18 +62,11 @@ public class Batch extends KernelPath {
         return PteCodec.common(pte) == PteCodec.common(expected);
     }
 
-    private @Nullable Rejection inCall(int mm, CallKind kind) {
-        if (!k.mms.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        return k.calls.is(mm, kind) ? null : Rejection.NO_SUCH_CALL;
-    }
-
     // ---- fork
 
     /** {@code copy_present_ptes}. */
     public long fork(int mm) {
-        Rejection no = inCall(mm, CallKind.FORKING);
+        Rejection no = k.guards.inCall(mm, CallKind.FORKING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -111,7 +103,7 @@ public class Batch extends KernelPath {
 
     /** {@code zap_present_folio_ptes}. */
     public long zap(int mm) {
-        Rejection no = inCall(mm, CallKind.ZAPPING);
+        Rejection no = k.guards.inCall(mm, CallKind.ZAPPING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -138,7 +130,7 @@ public class Batch extends KernelPath {
 
     /** {@code move_ptes}. */
     public long move(int mm) {
-        Rejection no = inCall(mm, CallKind.MOVING);
+        Rejection no = k.guards.inCall(mm, CallKind.MOVING);
         if (no == null && k.calls.next(mm) == Ids.NO_VPN) {
             no = Rejection.NO_SUCH_CALL;
         }

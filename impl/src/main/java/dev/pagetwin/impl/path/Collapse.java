@@ -93,18 +93,11 @@ public class Collapse extends KernelPath {
         return busy || k.frames.refcount(pfn) > k.pmd.mappings(pfn) + cache;
     }
 
-    private @Nullable Rejection collapsing(int mm) {
-        if (!k.mms.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        return k.calls.is(mm, CallKind.COLLAPSING) ? null : Rejection.NO_SUCH_CALL;
-    }
-
     // ---- copy
 
     /** {@code __collapse_huge_page_copy}: page by page, with tags; a hole is zeroed. */
     public long copy(int mm) {
-        Rejection no = collapsing(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -147,7 +140,7 @@ public class Collapse extends KernelPath {
 
     /** {@code __collapse_huge_page_copy_succeeded}, and the new PTEs. */
     public long install(int mm) {
-        Rejection no = collapsing(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -165,30 +158,24 @@ public class Collapse extends KernelPath {
             if (at > first) {
                 k.frames.get(to);
             }
-            k.mapping.mapNew(mm, Ids.vpn(at), entry(Ids.pfn(to + at - first), vma));
+            k.mapping.mapNew(
+                    mm,
+                    Ids.vpn(at),
+                    PteCodec.present(Ids.pfn(to + at - first), VmaFlags.prot(vma), VmaFlags.mte(vma), true));
             if (PteCodec.isPresent(old)) {
                 k.release.keepDirty(old, PteCodec.pfn(old));
-                unmapSource(PteCodec.pfn(old));
+                // folio_remove_rmap_pte, free_swap_cache and folio_put.
+                k.release.unmap(PteCodec.pfn(old));
             }
         }
         return ResultCode.OK;
-    }
-
-    /** The PTE for a page of the new folio, with the VMA's protection. */
-    protected long entry(@PfnNo int pfn, byte vma) {
-        return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), true);
-    }
-
-    /** {@code folio_remove_rmap_pte}, {@code free_swap_cache} and {@code folio_put}. */
-    protected void unmapSource(@PfnNo int pfn) {
-        k.release.unmap(pfn);
     }
 
     // ---- abort
 
     /** {@code __collapse_huge_page_copy_failed}: restores the old PTEs and frees the new folio. */
     public long abort(int mm) {
-        Rejection no = collapsing(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (no != null) {
             return ResultCode.rejected(no);
         }

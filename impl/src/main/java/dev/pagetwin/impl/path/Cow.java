@@ -67,14 +67,10 @@ public class Cow extends KernelPath {
         if (!exclusive && k.frames.cached(pfn)) {
             k.release.freeSwap(pfn);
         }
-        makeExclusive(pfn);
+        // folio_move_anon_rmap.
+        k.frames.setAnonExclusive(pfn, true);
         open(mm, va, k.mms.pte(mm, va));
         return ResultCode.OK;
-    }
-
-    /** {@code folio_move_anon_rmap}. */
-    protected void makeExclusive(@PfnNo int pfn) {
-        k.frames.setAnonExclusive(pfn, true);
     }
 
     /** The PTE becomes writable. */
@@ -129,11 +125,9 @@ public class Cow extends KernelPath {
 
     /** The rest of {@code wp_page_copy}: maps the copy, or fails with EAGAIN if the PTE changed. */
     public long map(int mm) {
-        if (!k.mms.alive(mm)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_MM);
-        }
-        if (!k.calls.is(mm, CallKind.COPYING)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_CALL);
+        Rejection no = k.guards.inCall(mm, CallKind.COPYING);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         @VpnNo int va = k.calls.va(mm);
         @PfnNo int from = k.calls.from(mm);

@@ -24,14 +24,8 @@ public class Dma extends KernelPath {
             return ResultCode.rejected(Rejection.NOT_PERMITTED);
         }
         k.frames.setData(pfn, data);
-        markDirty(pfn);
-        return ResultCode.OK;
-    }
-
-    /**
-     * Dirties the page. Linux does so in {@code unpin_user_pages_dirty_lock}; nothing can clean the page before then.
-     */
-    protected void markDirty(@PfnNo int pfn) {
+        // Dirties the page. Linux does so in unpin_user_pages_dirty_lock; nothing can clean the page before then.
         k.frames.setDirty(pfn, true);
+        return ResultCode.OK;
     }
 }

@@ -26,7 +26,8 @@ public class Fault extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
-        allocZeroed(pfn, mte);
+        // vma_alloc_zeroed_movable_folio: for a tagged VMA the tags are zeroed with the data.
+        k.pages.alloc(pfn, true, mte);
         k.mapping.mapNew(mm, va, PteCodec.present(pfn, write ? Prot.RW : Prot.RO, mte, write));
         return ResultCode.OK;
     }
@@ -43,10 +44,5 @@ public class Fault extends KernelPath {
         return k.mms.pte(mm, va) == PteCodec.NONE
                 ? k.guards.allocates(pfn, VmaFlags.mte(k.mms.vma(mm, va)))
                 : Rejection.POPULATED;
-    }
-
-    /** {@code vma_alloc_zeroed_movable_folio}: for a tagged VMA the tags are zeroed with the data. */
-    protected void allocZeroed(@PfnNo int pfn, boolean mte) {
-        k.pages.alloc(pfn, true, mte);
     }
 }

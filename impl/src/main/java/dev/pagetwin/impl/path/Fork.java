@@ -55,11 +55,9 @@ public class Fork extends KernelPath {
      * @param dupFails whether {@code swap_duplicate} fails; fork then fails with ENOMEM and tears down the child
      */
     public long copyPte(int mm, boolean dupFails) {
-        if (!k.mms.alive(mm)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_MM);
-        }
-        if (!k.calls.is(mm, CallKind.FORKING)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_CALL);
+        Rejection no = k.guards.inCall(mm, CallKind.FORKING);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         @VpnNo int va = k.calls.va(mm);
         int child = k.calls.child(mm);

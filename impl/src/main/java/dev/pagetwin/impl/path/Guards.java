@@ -2,6 +2,7 @@ package dev.pagetwin.impl.path;
 
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.spec.id.FolioLock;
@@ -27,6 +28,14 @@ public final class Guards {
             return Rejection.NO_SUCH_MM;
         }
         return k.calls.mmapLocked(mm) ? Rejection.MMAP_LOCKED : null;
+    }
+
+    /** Requires an address space with a call of this kind in progress. */
+    public @Nullable Rejection inCall(int mm, CallKind kind) {
+        if (!k.mms.alive(mm)) {
+            return Rejection.NO_SUCH_MM;
+        }
+        return k.calls.is(mm, kind) ? null : Rejection.NO_SUCH_CALL;
     }
 
     /** Requires a present PTE, not a PMD mapping, whose page table lock is free. */

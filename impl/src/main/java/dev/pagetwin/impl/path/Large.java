@@ -32,7 +32,8 @@ public class Large extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean mte = VmaFlags.mte(k.mms.vma(mm, va));
-        allocZeroed(pfn, order, mte);
+        // vma_alloc_folio: for a tagged VMA the tags of each page are zeroed with the data.
+        k.pages.alloc(pfn, order, true, mte);
         for (int i = 0; i < 1 << order; i++) {
             if (i > 0) {
                 k.frames.get(pfn);
@@ -40,11 +41,6 @@ public class Large extends KernelPath {
         }
         k.mapping.mapNew(mm, va, PteCodec.present(pfn, Prot.RW, mte, true), 1 << order);
         return ResultCode.OK;
-    }
-
-    /** {@code vma_alloc_folio}: for a tagged VMA the tags of each page are zeroed with the data. */
-    protected void allocZeroed(@PfnNo int pfn, int order, boolean mte) {
-        k.pages.alloc(pfn, order, true, mte);
     }
 
     /**

@@ -20,14 +20,9 @@ public class Madvise extends KernelPath {
             return ResultCode.rejected(no);
         }
         switch (advice) {
-            case DONTNEED -> discard(mm, va, len);
+            case DONTNEED -> k.zap.begin(mm, va, Ids.vpn(va + len - 1), ZapReason.DONTNEED);
             case PAGEOUT -> {}
         }
         return ResultCode.OK;
-    }
-
-    /** Starts zapping the range for {@code MADV_DONTNEED}. */
-    protected void discard(int mm, @VpnNo int va, int len) {
-        k.zap.begin(mm, va, Ids.vpn(va + len - 1), ZapReason.DONTNEED);
     }
 }

@@ -296,7 +296,7 @@ public class Migrate extends KernelPath {
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
         k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
-        install(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
+        k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;
     }
 
@@ -346,10 +346,6 @@ public class Migrate extends KernelPath {
 
     protected boolean exclusive(long entry) {
         return PteCodec.migrationExclusive(entry);
-    }
-
-    protected void install(int mm, @VpnNo int va, long pte) {
-        k.mapping.map(mm, va, pte);
     }
 
     // ---- finish

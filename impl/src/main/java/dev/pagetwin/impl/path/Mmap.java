@@ -19,12 +19,8 @@ public class Mmap extends KernelPath {
             return ResultCode.rejected(no);
         }
         for (int i = 0; i < len; i++) {
-            k.mms.setVma(mm, Ids.vpn(va + i), vma(prot, mte));
+            k.mms.setVma(mm, Ids.vpn(va + i), VmaFlags.of(prot, mte));
         }
         return ResultCode.OK;
-    }
-
-    protected byte vma(Prot prot, boolean mte) {
-        return VmaFlags.of(prot, mte);
     }
 }

@@ -97,13 +97,6 @@ public class Mprotect extends KernelPath {
         return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
     }
 
-    private @Nullable Rejection protecting(int mm) {
-        if (!k.mms.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        return k.calls.is(mm, CallKind.PROTECTING) ? null : Rejection.NO_SUCH_CALL;
-    }
-
     /** Whether the PTE would expose uninitialised tags. */
     boolean needsTagInit(long target) {
         @PfnNo int pfn = PteCodec.pfn(target);
@@ -113,7 +106,7 @@ public class Mprotect extends KernelPath {
     // ---- tag initialisation
 
     public long clearTags(int mm) {
-        Rejection no = protecting(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.PROTECTING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -130,14 +123,10 @@ public class Mprotect extends KernelPath {
         if (k.mapping.waitsForTags(target)) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
-        lockAndClear(PteCodec.pfn(target));
+        // Takes PG_mte_lock and zeroes the tags.
+        k.arch.clearTags(PteCodec.pfn(target));
         k.calls.protect(mm, k.calls.va(mm), k.calls.last(mm), true);
         return ResultCode.OK;
-    }
-
-    /** Takes {@code PG_mte_lock} and zeroes the tags. */
-    protected void lockAndClear(@PfnNo int pfn) {
-        k.arch.clearTags(pfn);
     }
 
     // ---- PTE update
@@ -145,7 +134,7 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for changing the next PTE or PMD. */
     @Nullable
     Rejection canChangePte(int mm) {
-        Rejection no = protecting(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.PROTECTING);
         if (no != null || k.calls.clearing(mm)) {
             return no;
         }

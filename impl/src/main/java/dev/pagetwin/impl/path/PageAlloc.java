@@ -31,17 +31,13 @@ public class PageAlloc extends KernelPath {
         }
         k.frames.prepCompound(pfn, order);
         if (tagged) {
-            reserve(pfn);
+            // arch_alloc_page: reserves tag storage for a new folio, if possible without blocking.
+            k.storage.tryReserve(pfn);
         }
         for (int i = 0; i < 1 << order; i++) {
             @PfnNo int one = Ids.pfn(pfn + i);
             prepNewPage(one, zero, zero && zeroTags && k.storage.hasStorage(one));
         }
-    }
-
-    /** {@code arch_alloc_page}: reserves tag storage for a new folio, if possible without blocking. */
-    protected void reserve(@PfnNo int head) {
-        k.storage.tryReserve(head);
     }
 
     /** Whether a free frame is unavailable for data because it is reserved, or being reserved, for tags. */
@@ -64,12 +60,8 @@ public class PageAlloc extends KernelPath {
         @PfnNo int head = k.frames.head(pfn);
         k.storage.free(head, pages);
         for (int i = 0; i < pages; i++) {
-            freePagesPrepare(Ids.pfn(head + i));
+            k.arch.freePagesPrepare(Ids.pfn(head + i));
             k.frames.release(Ids.pfn(head + i));
         }
-    }
-
-    protected void freePagesPrepare(@PfnNo int pfn) {
-        k.arch.freePagesPrepare(pfn);
     }
 }

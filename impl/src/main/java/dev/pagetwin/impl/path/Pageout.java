@@ -54,19 +54,15 @@ public class Pageout extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         no = isolated(pfn);
-        no = no == null ? notLocked(mm, va) : no;
+        no = no == null ? k.guards.notLocked(mm, va, 1) : no;
         if (no != null) {
             return ResultCode.rejected(no);
         }
-        keepDirty(pte, pfn);
+        k.release.keepDirty(pte, pfn);
         k.mms.setPte(mm, va, PteCodec.NONE);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;
-    }
-
-    protected void keepDirty(long pte, @PfnNo int pfn) {
-        k.release.keepDirty(pte, pfn);
     }
 
     /**
@@ -96,11 +92,6 @@ public class Pageout extends KernelPath {
         deleteFromPageCache(pfn, slot);
         k.frames.setLock(pfn, FolioLock.RECLAIM);
         return ResultCode.OK;
-    }
-
-    /** Requires a VMA without {@code VM_LOCKED}. */
-    protected @Nullable Rejection notLocked(int mm, @VpnNo int va) {
-        return k.guards.notLocked(mm, va, 1);
     }
 
     private @Nullable Rejection writepageGuard(@PfnNo int pfn, @SlotNo int slot, boolean tagallocFails) {

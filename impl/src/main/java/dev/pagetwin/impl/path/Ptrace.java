@@ -74,11 +74,9 @@ public class Ptrace extends KernelPath {
 
     /** {@code set_page_dirty_lock} and {@code put_page}. */
     public long finish(int mm) {
-        if (!k.mms.alive(mm)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_MM);
-        }
-        if (!k.calls.is(mm, CallKind.POKING)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_CALL);
+        Rejection no = k.guards.inCall(mm, CallKind.POKING);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         @PfnNo int pfn = k.calls.page(mm);
         if (k.frames.locked(pfn)) {

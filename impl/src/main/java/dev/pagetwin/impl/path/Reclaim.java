@@ -115,7 +115,7 @@ public class Reclaim extends KernelPath {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
         @SlotNo int slot = k.frames.slot(pfn);
-        if (dupFails || !duplicate(slot)) {
+        if (dupFails || !k.swap.duplicate(slot)) {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
@@ -178,10 +178,6 @@ public class Reclaim extends KernelPath {
         return k.guards.notLocked(mm, va, 1);
     }
 
-    protected boolean duplicate(@SlotNo int slot) {
-        return k.swap.duplicate(slot);
-    }
-
     /** Undoes {@code swap_duplicate} after saving tags failed. */
     protected void undoSwapDuplicate(@SlotNo int slot) {
         k.release.swapFree(slot);
@@ -233,11 +229,13 @@ public class Reclaim extends KernelPath {
         boolean saved = prepareToSwap(pfn, slot);
         k.tagAccess.endBuffers();
         if (!saved) {
-            saveFailed(pfn);
+            // Keeps the folio dirty, since it was not written.
+            k.frames.setDirty(pfn, true);
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.ENOMEM);
         }
-        clearDirtyForIo(pfn);
+        // folio_clear_dirty_for_io.
+        k.frames.setDirty(pfn, false);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             store(Ids.slot(slot + i), k.frames.data(Ids.pfn(pfn + i)));
         }
@@ -286,16 +284,6 @@ public class Reclaim extends KernelPath {
     /** Whether no swap entry refers to a slot of the folio any more. */
     protected boolean unwanted(@PfnNo int pfn) {
         return k.frames.cached(pfn) && !k.release.swapped(pfn);
-    }
-
-    /** Keeps the folio dirty, since it was not written. */
-    protected void saveFailed(@PfnNo int pfn) {
-        k.frames.setDirty(pfn, true);
-    }
-
-    /** {@code folio_clear_dirty_for_io}. */
-    protected void clearDirtyForIo(@PfnNo int pfn) {
-        k.frames.setDirty(pfn, false);
     }
 
     /** {@code folio_end_writeback}. A folio redirtied meanwhile stays dirty. */

@@ -52,13 +52,9 @@ public class Shmem extends KernelPath {
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
-        allocZeroed(pfn);
+        k.pages.alloc(pfn, true, false);
         k.cache.insert(off, pfn);
         return ResultCode.OK;
-    }
-
-    protected void allocZeroed(@PfnNo int pfn) {
-        k.pages.alloc(pfn, true, false);
     }
 
     // ---- faults
@@ -183,7 +179,7 @@ public class Shmem extends KernelPath {
     protected void moveIn(int off, @SlotNo int slot, @PfnNo int pfn) {
         restore(off, slot, pfn);
         addToPageCache(off, pfn);
-        swapFree(slot);
+        k.release.swapFree(slot);
         k.release.freeSwap(pfn);
     }
 
@@ -196,10 +192,6 @@ public class Shmem extends KernelPath {
     protected void addToPageCache(int off, @PfnNo int pfn) {
         k.frames.get(pfn);
         k.cache.insert(off, pfn);
-    }
-
-    protected void swapFree(@SlotNo int slot) {
-        k.release.swapFree(slot);
     }
 
     // ---- swapoff

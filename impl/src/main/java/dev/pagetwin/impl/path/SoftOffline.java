@@ -21,7 +21,7 @@ public class SoftOffline extends KernelPath {
         @PfnNo int to = k.frames.migrationTo(pfn);
         k.frames.setMigrationTo(pfn, Ids.NO_PFN, false);
         k.release.unlock(pfn);
-        unlockDestination(to);
+        k.release.unlock(to);
         takeOffBuddy(pfn);
         return ResultCode.OK;
     }
@@ -48,10 +48,6 @@ public class SoftOffline extends KernelPath {
     /** Whether migration entries for the page remain. */
     protected boolean hasMigrationEntries(@PfnNo int pfn) {
         return k.mms.anyMigration(pfn);
-    }
-
-    protected void unlockDestination(@PfnNo int to) {
-        k.release.unlock(to);
     }
 
     /** {@code take_page_off_buddy}: permanently removes a free frame from the allocator. */

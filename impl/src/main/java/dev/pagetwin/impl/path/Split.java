@@ -47,7 +47,8 @@ public class Split extends KernelPath {
         for (int i = 1 << order; i < pages; i += 1 << order) {
             splitTail(Ids.pfn(pfn + i), pfn);
             if (cached) {
-                setTailSlot(Ids.pfn(pfn + i), slot, i);
+                // Each page of the swap cache has its own slot.
+                k.frames.setSlot(Ids.pfn(pfn + i), Ids.slot(slot + i));
             }
         }
     }
@@ -84,10 +85,5 @@ public class Split extends KernelPath {
         k.frames.setLock(tail, k.frames.lock(head));
         k.frames.setDirty(tail, k.frames.dirty(head));
         k.frames.setLazyFree(tail, k.frames.lazyFree(head));
-    }
-
-    /** Each page of the swap cache has its own slot. */
-    protected void setTailSlot(@PfnNo int tail, @SlotNo int slot, int distance) {
-        k.frames.setSlot(tail, Ids.slot(slot + distance));
     }
 }

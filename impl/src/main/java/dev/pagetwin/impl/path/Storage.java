@@ -59,16 +59,12 @@ public class Storage extends KernelPath {
         if (k.mapping.waitsForTags(target)) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
-        open(mm, va, target);
+        k.mapping.setPte(mm, va, target);
         return ResultCode.OK;
     }
 
     protected boolean hasRoom(@PfnNo int pfn) {
         return k.storage.hasStorage(pfn);
-    }
-
-    protected void open(int mm, @VpnNo int va, long pte) {
-        k.mapping.setPte(mm, va, pte);
     }
 
     // ---- reserve
@@ -105,7 +101,7 @@ public class Storage extends KernelPath {
         if (k.storage.hasStorage(pfn)) {
             return Rejection.HAS_STORAGE;
         }
-        if (!taggable(pfn)) {
+        if (!k.storage.folioTaggable(pfn)) {
             return Rejection.NOT_TAGGABLE;
         }
         if (claimedByAnother()) {
@@ -119,23 +115,11 @@ public class Storage extends KernelPath {
         return k.calls.anyReserving();
     }
 
-    /** Whether tag storage exists for the folio. False if the folio is itself tag storage. */
-    protected boolean taggable(@PfnNo int pfn) {
-        return k.storage.folioTaggable(pfn);
-    }
-
-    private @Nullable Rejection reserving(int mm) {
-        if (!k.mms.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        return k.calls.is(mm, CallKind.RESERVING) ? null : Rejection.NO_SUCH_CALL;
-    }
-
     // ---- claim
 
     /** {@code cma_alloc_range} for one tag storage block. The last block completes the reservation. */
     public long claim(int mm) {
-        Rejection no = reserving(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.RESERVING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -163,7 +147,7 @@ public class Storage extends KernelPath {
      * @param why {@link #BUSY}, {@link #SIGNAL} or {@link #NOMEM}
      */
     public long fail(int mm, int why) {
-        Rejection no = reserving(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.RESERVING);
         if (no != null) {
             return ResultCode.rejected(no);
         }
@@ -220,7 +204,7 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(no);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
-        return taggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
+        return k.storage.folioTaggable(pfn) ? ResultCode.rejected(Rejection.TAGGABLE) : isolateForMigration(pfn);
     }
 
     // ---- pin

@@ -17,12 +17,8 @@ public class Store extends KernelPath {
             return ResultCode.rejected(no);
         }
         k.frames.setData(PteCodec.pfn(k.mms.pte(mm, va)), data);
-        dirty(mm, va);
-        return ResultCode.OK;
-    }
-
-    /** The hardware dirty bit update. */
-    protected void dirty(int mm, @VpnNo int va) {
+        // The hardware dirty bit update.
         k.mms.markDirty(mm, va);
+        return ResultCode.OK;
     }
 }

@@ -18,13 +18,6 @@ public class SwapIn extends KernelPath {
         super(k);
     }
 
-    private @Nullable Rejection swappingIn(int mm) {
-        if (!k.mms.alive(mm)) {
-            return Rejection.NO_SUCH_MM;
-        }
-        return k.calls.is(mm, CallKind.SWAPPING_IN) ? null : Rejection.NO_SUCH_CALL;
-    }
-
     /** Whether the fault is in a shared VMA, which {@link Shmem} handles. */
     private boolean shared(int mm) {
         return k.mms.offset(mm, k.calls.va(mm)) >= 0;
@@ -51,16 +44,12 @@ public class SwapIn extends KernelPath {
             return ResultCode.rejected(Rejection.NOT_SWAPPED);
         }
         @SlotNo int slot = k.swap.slot(pte);
-        @PfnNo int found = find(slot);
+        @PfnNo int found = k.swap.cachedAt(slot);
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
         k.calls.swapIn(mm, va, slot, found, false);
         return ResultCode.OK;
-    }
-
-    protected @PfnNo int find(@SlotNo int slot) {
-        return k.swap.cachedAt(slot);
     }
 
     // ---- read
@@ -81,7 +70,8 @@ public class SwapIn extends KernelPath {
         @SlotNo int slot = k.calls.slot(mm);
         k.pages.alloc(pfn, false, tagged(mm));
         if (bypass) {
-            claim(slot);
+            // swapcache_prepare: prevents concurrent reading and freeing of the slot.
+            k.swap.setHasCache(slot);
         } else {
             k.release.addToSwapCache(pfn, slot);
         }
@@ -97,7 +87,7 @@ public class SwapIn extends KernelPath {
     /** Requires a swap-in fault in progress that has no page yet. */
     @Nullable
     Rejection reads(int mm) {
-        Rejection no = swappingIn(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         return no == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : no;
     }
 
@@ -107,7 +97,7 @@ public class SwapIn extends KernelPath {
             return no;
         }
         @SlotNo int slot = k.calls.slot(mm);
-        no = unreadable(slot);
+        no = k.guards.reads(slot);
         if (no != null) {
             return no;
         }
@@ -122,21 +112,12 @@ public class SwapIn extends KernelPath {
         return k.tuning.syncDevice() && k.swap.count(slot) == 1;
     }
 
-    protected @Nullable Rejection unreadable(@SlotNo int slot) {
-        return k.guards.reads(slot);
-    }
-
-    /** {@code swapcache_prepare}: prevents concurrent reading and freeing of the slot. */
-    protected void claim(@SlotNo int slot) {
-        k.swap.setHasCache(slot);
-    }
-
     // ---- map
 
     /** Requires a swap-in fault in a private VMA that holds an unlocked page. */
     @Nullable
     Rejection maps(int mm) {
-        Rejection no = swappingIn(mm);
+        Rejection no = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         if (no != null) {
             return no;
         }
@@ -240,7 +221,7 @@ public class SwapIn extends KernelPath {
         if (no != null) {
             return ResultCode.rejected(no);
         }
-        if (unreadable(k.calls.slot(mm)) == null) {
+        if (k.guards.reads(k.calls.slot(mm)) == null) {
             return ResultCode.rejected(Rejection.SLOT_READABLE);
         }
         k.calls.end(mm);

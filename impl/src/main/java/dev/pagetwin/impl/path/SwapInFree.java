@@ -58,11 +58,9 @@ public class SwapInFree extends KernelPath {
 
     /** {@code set_pte_at} over a swap entry whose slot may have been reused. */
     public long setPte(int mm) {
-        if (!k.mms.alive(mm)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_MM);
-        }
-        if (!k.calls.is(mm, CallKind.INSTALLING)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_CALL);
+        Rejection no = k.guards.inCall(mm, CallKind.INSTALLING);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         @VpnNo int va = k.calls.va(mm);
         @SlotNo int slot = k.calls.slot(mm);

@@ -17,11 +17,9 @@ public class Zap extends KernelPath {
     }
 
     public long zap(int mm) {
-        if (!k.mms.alive(mm)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_MM);
-        }
-        if (!k.calls.is(mm, CallKind.ZAPPING)) {
-            return ResultCode.rejected(Rejection.NO_SUCH_CALL);
+        Rejection no = k.guards.inCall(mm, CallKind.ZAPPING);
+        if (no != null) {
+            return ResultCode.rejected(no);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
         if (va != Ids.NO_VPN) {

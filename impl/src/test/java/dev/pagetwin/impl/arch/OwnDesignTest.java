@@ -54,7 +54,7 @@ class OwnDesignTest {
         @Override
         public boolean expectedTags(int mm, int va, int slot, byte[] tagsOut) {
             if (saved.containsKey(slot)) {
-                NibbleTags.unpack(saved.get(slot), 0, tagsOut);
+                NibbleTags.unpack(saved.get(slot), tagsOut);
             }
             return saved.containsKey(slot);
         }

@@ -29,7 +29,7 @@ class NibbleTagsTest {
     @Test
     void unpackingGivesOneByteAGranule() {
         byte[] out = new byte[3];
-        NibbleTags.unpack(new byte[] {0, 0x21, 0x43}, 1, out);
+        NibbleTags.unpack(new byte[] {0x21, 0x43}, out);
         assertThat(out).containsExactly(1, 2, 3);
     }
 }

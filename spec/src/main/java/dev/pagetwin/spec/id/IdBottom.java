@@ -13,6 +13,6 @@ import org.checkerframework.framework.qual.TypeUseLocation;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE_USE, ElementType.TYPE_PARAMETER})
-@SubtypeOf({PfnNo.class, SlotNo.class, VpnNo.class, BlockNo.class})
+@SubtypeOf({PfnNo.class, SlotNo.class, VpnNo.class})
 @DefaultFor(TypeUseLocation.LOWER_BOUND)
 public @interface IdBottom {}

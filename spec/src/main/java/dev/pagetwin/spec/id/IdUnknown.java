@@ -9,8 +9,8 @@ import org.checkerframework.framework.qual.DefaultQualifierInHierarchy;
 import org.checkerframework.framework.qual.SubtypeOf;
 
 /**
- * The default qualifier: a number that is not accepted as a {@link PfnNo}, {@link SlotNo}, {@link VpnNo} or
- * {@link BlockNo}. The Subtyping Checker enforces this at compile time.
+ * The default qualifier: a number that is not accepted as a {@link PfnNo}, {@link SlotNo} or {@link VpnNo}.
+ * The Subtyping Checker enforces this at compile time.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

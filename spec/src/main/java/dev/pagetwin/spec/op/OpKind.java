@@ -115,6 +115,13 @@ public final class OpKind {
         return all(bounds, (arg, value) -> true);
     }
 
+    /** The number of argument combinations, capped at {@link Integer#MAX_VALUE}. */
+    public long count(Bounds bounds) {
+        return args().stream()
+                .mapToLong(arg -> arg.domain(bounds).size())
+                .reduce(1, (a, b) -> Math.min(Integer.MAX_VALUE, a * b));
+    }
+
     /** The operations whose arguments all match the predicate. */
     public List<Op> all(Bounds bounds, BiPredicate<Arg, @Nullable Object> test) {
         List<List<@Nullable Object>> rows = List.of(List.of());

@@ -61,12 +61,6 @@ public enum LinuxRelease {
                 .orElse(null);
     }
 
-    /** The release that models a version such as {@code 6.12.122}, or null if unknown. */
-    public static @Nullable LinuxRelease of(String version) {
-        String like = version.replaceFirst("^7\\.[0-2]\\b", "7.3");
-        return named("linux-" + like.replaceFirst("^(\\d+\\.\\d+)\\b.*", "$1"));
-    }
-
     /** Whether this release has the operation. */
     public boolean takes(Op op) {
         OpKind kind = Ops.kindOf(op);

@@ -80,12 +80,6 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         return new IllegalArgumentException("region: " + String.format(Locale.ROOT, wrong, values));
     }
 
-    /** Requires the first data page to be a multiple of the ratio, which the patch series assumes without checking. */
-    public Region aligned() {
-        require(memStart % ratio == 0, "starts at page %d, expected a multiple of %d", memStart, ratio);
-        return this;
-    }
-
     /** Whether all these pages are data pages of this region. */
     public boolean holds(int first, int pages) {
         return first >= memStart && pages > 0 && (long) first + pages <= (long) memStart + memPages;

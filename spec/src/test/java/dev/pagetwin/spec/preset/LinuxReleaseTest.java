@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class LinuxReleaseTest {
@@ -32,21 +31,6 @@ final class LinuxReleaseTest {
                 .noneMatch(held -> held.bounds().profile().slotCache());
         assertThat(Presets.family("tiny@linux-6.12"))
                 .anyMatch(held -> held.bounds().profile().slotCache());
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "6.1.0-49-arm64, LINUX_6_1",
-        "6.12.121, LINUX_6_12",
-        "7.0.3, LINUX_7_3",
-        "7.3.0-rc2+, LINUX_7_3",
-        "6.10.11,",
-        "7.30.1,",
-        "6,",
-        "mine,"
-    })
-    void aVersionIsLikeTheReleaseOfItsSeries(String version, LinuxRelease release) {
-        assertThat(LinuxRelease.of(version)).isEqualTo(release);
     }
 
     @Test

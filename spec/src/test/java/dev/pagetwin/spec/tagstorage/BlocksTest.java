@@ -85,11 +85,4 @@ class BlocksTest {
         assertThat(new Region(2, 64, 0, 2, 2, 32).memPages()).isEqualTo(64);
         assertThat(new Region(0, 64, 64, 9, 3, 32).tagPages()).isEqualTo(9);
     }
-
-    @Test
-    void onlyARegionThatBeginsATagPageIsAligned() {
-        assertThat(new Region(64, 64, 0, 2, 1, 32).aligned().memStart()).isEqualTo(64);
-        Region region = new Region(48, 64, 0, 2, 1, 32);
-        assertThatThrownBy(region::aligned).hasMessage("region: starts at page 48, expected a multiple of 32");
-    }
 }

@@ -112,7 +112,7 @@ public record Catalog(List<String> lines, JsonArray json) {
             String args = kind.args().stream()
                     .map(arg -> arg.name() + ":" + arg.domain(bounds).size())
                     .collect(Collectors.joining(" "));
-            table.row(kind.name(), Output.lower(kind.actor()), count(kind, bounds), args);
+            table.row(kind.name(), Output.lower(kind.actor()), kind.count(bounds), args);
         }
         return new Catalog(table.lines(Colours.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
     }
@@ -256,7 +256,7 @@ public record Catalog(List<String> lines, JsonArray json) {
         JsonObject json = new JsonObject();
         json.addProperty("name", kind.name());
         json.addProperty("by", Output.lower(kind.actor()));
-        json.addProperty("inAll", count(kind, bounds));
+        json.addProperty("inAll", kind.count(bounds));
         json.add("arguments", args);
         return json;
     }
@@ -264,10 +264,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     private static JsonObject json(CallRow row) {
         JsonObject args = new JsonObject();
         for (Arg arg : row.type().args()) {
-            JsonObject one = new JsonObject();
-            one.addProperty("values", values(arg));
-            one.addProperty("meaning", arg.meaning());
-            args.add(arg.text(), one);
+            args.add(arg.text(), Json.object("values", values(arg), "meaning", arg.meaning()));
         }
         JsonObject json = new JsonObject();
         json.addProperty("name", row.type().text());
@@ -282,20 +279,12 @@ public record Catalog(List<String> lines, JsonArray json) {
         return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
     }
 
-    private static long count(OpKind kind, Bounds bounds) {
-        return kind.args().stream().mapToLong(arg -> arg.domain(bounds).size()).reduce(1, (a, b) -> a * b);
-    }
-
     private static JsonObject json(Preset preset) {
-        JsonObject bounds = new JsonObject();
-        numbers(preset.bounds()).forEach(bounds::addProperty);
-        JsonObject profile = new JsonObject();
-        profile(preset.bounds().profile()).forEach(profile::addProperty);
         JsonObject json = new JsonObject();
         json.addProperty("name", preset.name());
         json.addProperty("theme", preset.theme());
-        json.add("bounds", bounds);
-        json.add("profile", profile);
+        json.add("bounds", Json.of(numbers(preset.bounds())));
+        json.add("profile", Json.of(profile(preset.bounds().profile())));
         json.add("frozen", Json.strings(frozen(preset)));
         return json;
     }

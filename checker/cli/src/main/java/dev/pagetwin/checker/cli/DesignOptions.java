@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
 import dev.pagetwin.checker.options.Names;
@@ -126,7 +127,7 @@ public final class DesignOptions {
             throw BadInput.unknown("--design", wanted, "a design or a class", Names.designs(), "list designs");
         }
         try {
-            return Designs.ofClass(wanted, classpath);
+            return UserDesign.load(wanted, classpath);
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -4,7 +4,6 @@ import dev.pagetwin.checker.options.Converters;
 import dev.pagetwin.checker.review.BlockReservation;
 import dev.pagetwin.checker.review.policy.Size;
 import dev.pagetwin.checker.target.BadInput;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for comparing tag storage allocation policies. */
@@ -20,7 +19,7 @@ final class PolicyOptions {
             paramLabel = "N",
             converter = Converters.Count.class,
             description = "With --policies, data pages, 32 to 768. Default: 128.")
-    private @Nullable Integer pages;
+    private int pages = Size.DEFAULT.pages();
 
     @Option(
             names = "--ratio",
@@ -28,35 +27,31 @@ final class PolicyOptions {
             converter = Converters.Count.class,
             description =
                     "With --policies, data pages whose tags are in one page, 4 to 32. Default: 8; hardware has 32.")
-    private @Nullable Integer ratio;
+    private int ratio = Size.DEFAULT.ratio();
 
     @Option(
             names = "--block",
             paramLabel = "N",
             converter = Converters.Count.class,
             description = "With --policies, tag storage pages per block, 1 to 4. Default: 1.")
-    private @Nullable Integer block;
+    private int block = Size.DEFAULT.block();
 
     @Option(
             names = "--ticks",
             paramLabel = "N",
             converter = Converters.Count.class,
             description = "With --policies, workload length, 1 to 100000. Default: 150.")
-    private @Nullable Integer ticks;
+    private int ticks = Size.DEFAULT.ticks();
 
     @Option(
             names = "--seed",
             paramLabel = "N",
             converter = Converters.Seed.class,
             description = "With --policies, the random seed. Default: 0.")
-    private @Nullable Long seed;
+    private long seed;
 
     /** Whether --policies was given; rejects its options otherwise. */
     boolean wanted(String review) {
-        boolean any = pages != null || ratio != null || block != null || ticks != null || seed != null;
-        if (any && !policies) {
-            throw new BadInput("review: found " + named() + " without --policies, expected both");
-        }
         if (policies && !review.equals(BlockReservation.NAME)) {
             throw new BadInput(
                     "review: found --policies with '" + review + "', expected it with " + BlockReservation.NAME);
@@ -64,37 +59,15 @@ final class PolicyOptions {
         return policies;
     }
 
-    private String named() {
-        if (pages != null) {
-            return "--pages";
-        }
-        if (ratio != null) {
-            return "--ratio";
-        }
-        if (block != null) {
-            return "--block";
-        }
-        return ticks != null ? "--ticks" : "--seed";
-    }
-
     Size size() {
-        Size usual = Size.DEFAULT;
         try {
-            return new Size(
-                    or(pages, usual.pages()),
-                    or(ratio, usual.ratio()),
-                    or(block, usual.block()),
-                    or(ticks, usual.ticks()));
+            return new Size(pages, ratio, block, ticks);
         } catch (IllegalArgumentException e) {
             throw new BadInput("review: --" + e.getMessage());
         }
     }
 
     long seed() {
-        return seed == null ? 0 : seed;
-    }
-
-    private static int or(@Nullable Integer value, int usual) {
-        return value == null ? usual : value;
+        return seed;
     }
 }

@@ -96,7 +96,10 @@ final class ReviewCommand extends Command {
                     "--sarif",
                     "--html");
         }
-        if (policies.wanted(name) || name.equals(BlockReservation.NAME)) {
+        if (!policies.wanted(name)) {
+            reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
+        }
+        if (name.equals(BlockReservation.NAME)) {
             return tagStorage();
         }
         Review found = Review.named(name);
@@ -149,7 +152,7 @@ final class ReviewCommand extends Command {
         pollsStop();
         PoliciesReport report;
         try (ProgressReporter reporter = progressReporter("review")) {
-            report = new PoliciesReport(Comparison.of(policies.size(), policies.seed(), reporter::at, stop()));
+            report = new PoliciesReport(Comparison.of(policies.size(), policies.seed(), reporter, stop()));
         }
         return printReport(report::json, report::lines, report.sentence(), report.verdict());
     }

@@ -42,7 +42,7 @@ class ReviewPoliciesTest {
             value = {
                 "review tag-storage --policies --pages 20|review: --pages=20 is not 32 to 768",
                 "review tag-storage --policies --block 9|review: --block=9 is not 1 to 4",
-                "review tag-storage --ticks 5|review: found --ticks without --policies, expected both",
+                "review tag-storage --ticks 5|--ticks: has no effect without --policies",
                 "review adi --policies|review: found --policies with 'adi', expected it with tag-storage",
                 "review tag-storage --policies --out x|review: found --out with 'tag-storage', expected neither --posted nor "
                         + "--out: blocks are counted, and no run is looked for"

@@ -23,7 +23,7 @@ final class Fields {
         String name = NAMES.get(read);
         String expected = "field " + name;
         Line line = lines.next(expected);
-        Words words = line.words(0);
+        Words words = line.words();
         Word head = words.next();
         if (!line.text().isEmpty() && head.at() > 0) {
             throw line.error(0, "a space", expected);

@@ -24,8 +24,8 @@ record Line(String file, String text, List<Piece> pieces) {
     }
 
     /** Tokenises from this offset. */
-    Words words(int from) {
-        return new Words(this, from);
+    Words words() {
+        return new Words(this);
     }
 
     /** Splits at runs of two or more spaces, ignoring indentation. */

@@ -21,15 +21,13 @@ public final class Mail {
     private static final String INDENTATION = " ".repeat(Texts.FIELD);
 
     private final String quote;
-    private final boolean closed;
     private final List<Lines.Row> rows = new ArrayList<>();
     private int rules;
     private int fields;
     private int steps;
 
-    private Mail(String quote, boolean closed) {
+    private Mail(String quote) {
         this.quote = quote;
-        this.closed = closed;
     }
 
     /**
@@ -68,7 +66,7 @@ public final class Mail {
         for (int i = 0; i < rows.length; i++) {
             Matcher first = FIRST.matcher(rows[i]);
             if (first.matches()) {
-                Mail mail = new Mail(String.valueOf(first.group(1)), !"1".equals(first.group(2)));
+                Mail mail = new Mail(String.valueOf(first.group(1)));
                 for (int j = i; j < rows.length && mail.takes(rows[j], j + 1); j++) {
                     // takes() collects the line.
                 }
@@ -96,13 +94,13 @@ public final class Mail {
         String bare = quote.stripTrailing();
         if (!row.startsWith(bare)) {
             // An inline reply.
-            return !ended();
+            return true;
         }
         int from = row.startsWith(quote) ? quote.length() : bare.length();
         String text = row.substring(from).replaceAll("[\\t\\u00a0]", " ").replaceAll("[\\ufeff\\u200b]", "");
         text = text.stripTrailing();
         if (text.isEmpty()) {
-            return !ended();
+            return true;
         }
         String rest = text.stripLeading();
         String joint = begins(text) ? "" : joint(rest);
@@ -122,11 +120,6 @@ public final class Mail {
             return "# ";
         }
         return rules == 2 && rest.matches("(spec|impl) .*") ? Texts.COLUMN : INDENTATION;
-    }
-
-    /** Whether a version 1 file, which has no closing separator, is complete. */
-    private boolean ended() {
-        return !closed && fields == Fields.NAMES.size();
     }
 
     /** Whether this starts an original line, rather than continuing a rewrapped one. */

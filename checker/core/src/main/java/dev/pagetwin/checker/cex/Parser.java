@@ -39,9 +39,6 @@ final class Parser {
     /** The maximum of each mandatory size, as in {@link Bounds}. */
     private static final List<Integer> MAX = List.of(26, 1024, 1024, 1024, 4096, 16, 16);
 
-    /** Version 1's placeholder for an empty {@code why} field. */
-    private static final String UNEXPLAINED = "Not explained yet.";
-
     private static final int MAX_OFFSETS = 1024;
 
     private static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
@@ -63,7 +60,7 @@ final class Parser {
     }
 
     private Counterexample file() throws CexException {
-        int version = version();
+        version();
         String id = fields.name("an id");
         String title = fields.text("a title");
         String design = fields.design();
@@ -85,10 +82,8 @@ final class Parser {
         int last = lastStep(steps.size());
         var differences = DifferenceReader.differences(lines);
         End end = fields.isThere() ? new End(steps.subList(last, steps.size()), harm(steps.size())) : null;
-        String why = version > 1 && lines.at(Printer.RULE) ? "" : fields.text("the root cause in a sentence");
-        if (version > 1) {
-            rule();
-        }
+        String why = lines.at(Printer.RULE) ? "" : fields.text("the root cause in a sentence");
+        rule();
         lines.end();
         return new Counterexample(
                 id,
@@ -104,27 +99,22 @@ final class Parser {
                 steps.subList(0, last),
                 new Divergence(failure, last, differences, broken),
                 end,
-                why.equals(UNEXPLAINED) ? "" : why);
+                why);
     }
 
     /** Version 1 has no continuation lines, no closing separator and no text after the version. */
-    private int version() throws CexException {
+    private void version() throws CexException {
         String expected = "'cex " + Printer.VERSION + "', as a counterexample begins";
-        Words words = lines.next(expected).words(0);
+        Words words = lines.next(expected).words();
         Word head = words.next();
         if (!head.is("cex") || head.at() > 0) {
             throw head.not(expected);
         }
         Word version = words.next();
-        if (version.is("1")) {
-            words.end();
-            return 1;
-        }
         if (!version.is(String.valueOf(Printer.VERSION))) {
-            String newest = "version 1 or " + Printer.VERSION + ", which this tool reads";
+            String newest = "version " + Printer.VERSION + ", which this tool reads";
             throw version.isEnd() ? version.not(newest) : version.not("version " + version.found(), newest);
         }
-        return Printer.VERSION;
     }
 
     private static List<Integer> sizes(Words words) throws CexException {
@@ -248,7 +238,7 @@ final class Parser {
     private void rule() throws CexException {
         Line line = lines.next(Printer.RULE);
         if (!line.text().equals(Printer.RULE)) {
-            throw line.words(0).rest().not(Printer.RULE);
+            throw line.words().rest().not(Printer.RULE);
         }
     }
 

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.cex;
 
 import dev.pagetwin.checker.shrink.Budget;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -55,17 +54,7 @@ public final class ReplayCost {
 
     /** The number of operation and argument combinations. */
     public static long operations(Bounds bounds) {
-        long all = 0;
-        for (OpKind kind : Ops.KINDS) {
-            long combinations = 1;
-            for (OpKind.Arg arg : kind.args()) {
-                // Each of a few arguments may have thousands of values.
-                combinations = Math.min(
-                        Integer.MAX_VALUE, combinations * arg.domain(bounds).size());
-            }
-            all += combinations;
-        }
-        return all;
+        return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
 
     /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */

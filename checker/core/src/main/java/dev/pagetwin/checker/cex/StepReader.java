@@ -62,7 +62,7 @@ final class StepReader {
         do {
             Line line = lines.next("a description");
             if (!line.text().startsWith("#")) {
-                throw line.words(0).next().not("a description: '# ' and a sentence");
+                throw line.words().next().not("a description: '# ' and a sentence");
             }
             Word text = new Word(line, 0, line.text()).from(line.text().startsWith("# ") ? 2 : 1);
             if (description.isEmpty() && text.text().isBlank()) {
@@ -90,7 +90,7 @@ final class StepReader {
     }
 
     private Step step(Line line, int expected) throws CexException {
-        Words words = line.words(0);
+        Words words = line.words();
         Word number = words.next();
         String either = expected == 1 ? "" : " or " + Printer.RULE;
         if (number.at() > 0) {

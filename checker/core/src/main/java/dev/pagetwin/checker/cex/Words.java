@@ -7,9 +7,8 @@ final class Words {
     private final Line line;
     private int at;
 
-    Words(Line line, int from) {
+    Words(Line line) {
         this.line = line;
-        this.at = from;
     }
 
     /** The next word, which is empty at the end of the line. */

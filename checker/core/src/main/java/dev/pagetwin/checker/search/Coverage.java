@@ -52,11 +52,7 @@ public final class Coverage implements Observer, Serializable {
         }
 
         public long rejections() {
-            long n = 0;
-            for (long value : rejected.values()) {
-                n += value;
-            }
-            return n;
+            return rejected.values().stream().mapToLong(n -> n).sum();
         }
     }
 
@@ -114,14 +110,7 @@ public final class Coverage implements Observer, Serializable {
 
     /** Merges the coverage of another search. */
     public void add(Coverage other) {
-        steps += other.steps;
-        other.operations.forEach((name, theirs) -> {
-            Counts ours = counts(name);
-            ours.taken += theirs.taken;
-            ours.failed += theirs.failed;
-            theirs.rejected.forEach(
-                    (reason, n) -> ours.rejected.put(reason, ours.rejected.getOrDefault(reason, 0L) + n));
-        });
+        other.operations.forEach((name, theirs) -> counted(name, theirs.taken, theirs.failed, theirs.rejected));
         other.preconditions.forEach(this::judged);
         other.blocks.forEach(this::changed);
         races.add(other.races);

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.search;
 
 import dev.pagetwin.checker.cex.Counterexample.End;
 import dev.pagetwin.checker.cex.Counterexample.Step;
+import dev.pagetwin.checker.text.Wrap;
 import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
@@ -30,25 +31,11 @@ public final class DescriptionDraft {
     }
 
     private static List<String> of(List<Step> steps) {
-        return of(
-                steps.stream().map(Step::op).toList(),
-                steps.stream().map(Step::result).toList());
-    }
-
-    /** The steps in order, a phrase each, broken into lines. */
-    public static List<String> of(List<Op> ops, List<Result> results) {
-        List<String> lines = new ArrayList<>();
-        StringBuilder line = new StringBuilder();
-        for (int i = 0; i < ops.size(); i++) {
-            String phrase = phrase(ops.get(i), results.get(i)) + (i == ops.size() - 1 ? "." : ";");
-            if (line.length() > 0 && line.length() + 1 + phrase.length() > WIDTH) {
-                lines.add(line.toString());
-                line.setLength(0);
-            }
-            line.append(line.length() == 0 ? "" : " ").append(phrase);
+        List<String> phrases = new ArrayList<>();
+        for (Step step : steps) {
+            phrases.add(phrase(step.op(), step.result()) + (phrases.size() == steps.size() - 1 ? "." : ";"));
         }
-        lines.add(line.toString());
-        return lines;
+        return Wrap.pieces("", phrases, " ", WIDTH);
     }
 
     private static String phrase(Op op, Result result) {

@@ -64,18 +64,13 @@ public final class Hunt {
         Preset preset = Presets.get(bug.preset());
         RandomSearch search = new RandomSearch(preset, bug.design(), compare);
         RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
-        return caught(bug, compare, preset, search.coverage().steps(), found);
-    }
-
-    /** Shrinks the run that reproduced a seeded bug, if there is one. */
-    public Detected caught(
-            SeededBug bug, Compare compare, Preset preset, long steps, RandomSearch.@Nullable Found found) {
+        long steps = search.coverage().steps();
         if (found == null) {
             return new Detected(bug, steps, null, List.of());
         }
         FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
-        Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised);
+        Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
         return new Detected(bug, steps, about(bug, described(raw, bug.design(), preset, steps)), found.ops());
     }
 
@@ -139,7 +134,12 @@ public final class Hunt {
         FailureIdentity keep = FailureIdentity.of(found.divergence());
         MinimisedRun minimised = minimised(preset.bounds(), design, Compare.STATE, found.ops(), keep, stop);
         Counterexample raw = counterexample(
-                id(design, preset, "-seed" + seed), name(design.name(), LONGEST), preset, Compare.STATE, minimised);
+                id(design, preset, "-seed" + seed),
+                name(design.name(), LONGEST),
+                preset,
+                Compare.STATE,
+                minimised,
+                "seed " + seed);
         return described(raw, design, preset, Math.max(MIN, steps));
     }
 
@@ -158,14 +158,12 @@ public final class Hunt {
                 ops -> Twin.run(
                         bounds, design, compare, ops.stream().filter(allowed).toList()),
                 ReplayCost.shrinking(bounds, found.ops().size()).or(stop));
-        Counterexample raw = Counterexample.found(
+        Counterexample raw = counterexample(
                 id(design, preset, ""),
                 name(design.name(), LONGEST),
-                name(preset.name(), LONGEST),
-                bounds,
+                preset,
                 compare,
-                minimised.run(),
-                claim(minimised, minimised.from()),
+                minimised,
                 "jqwik, seed " + seed);
         return described(raw, design, preset, MIN);
     }
@@ -192,12 +190,11 @@ public final class Hunt {
         return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
     }
 
-    private Counterexample counterexample(
-            String id, String design, Preset preset, Compare compare, MinimisedRun minimised) {
-        Run run = minimised.run();
+    private static Counterexample counterexample(
+            String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
         Minimal minimal = claim(minimised, minimised.from());
         return Counterexample.found(
-                id, design, name(preset.name(), LONGEST), preset.bounds(), compare, run, minimal, "seed " + seed);
+                id, design, name(preset.name(), LONGEST), preset.bounds(), compare, minimised.run(), minimal, source);
     }
 
     private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {

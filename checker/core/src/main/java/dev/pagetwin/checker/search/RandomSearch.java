@@ -63,13 +63,13 @@ public final class RandomSearch {
      * Returns the first diverging run, but prefers one within {@code near} further steps that violates a property,
      * which explains more than a state mismatch. A crash is returned immediately, as it has a location.
      */
-    public @Nullable Found findClearest(long seed, Limit limit, Progress progress, long near) {
-        Found found = run(seed, limit, progress);
+    public @Nullable Found findClearest(long seed, Limit limit, long near) {
+        Found found = run(seed, limit, Progress.NONE);
         if (found == null || violatesProperty(found) || found.divergence().failure() == FailureClass.CRASH) {
             return found;
         }
         Limit soon = Limit.ofSteps(near).or(limit.stop());
-        Found telling = run(seed, soon, progress, RandomSearch::violatesProperty);
+        Found telling = run(seed, soon, Progress.NONE, RandomSearch::violatesProperty);
         return telling == null ? found : telling;
     }
 

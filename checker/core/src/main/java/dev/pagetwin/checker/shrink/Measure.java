@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The size of a trace. Every accepted edit reduces it, so shrinking terminates. Ids are counted rather than summed
@@ -56,15 +55,5 @@ record Measure(int length, int ids, long weight, List<Integer> order) implements
             }
         }
         return Integer.compare(a.size(), b.size());
-    }
-
-    @Override
-    public boolean equals(@Nullable Object o) {
-        return o instanceof Measure that && compareTo(that) == 0;
-    }
-
-    @Override
-    public int hashCode() {
-        return order.hashCode();
     }
 }

@@ -53,11 +53,6 @@ public final class Minimiser {
 
     /** Runs passes until one makes progress. */
     private static boolean first(List<Pass> passes, ShortestRun best) {
-        for (Pass pass : passes) {
-            if (pass.run(best)) {
-                return true;
-            }
-        }
-        return false;
+        return passes.stream().anyMatch(pass -> pass.run(best));
     }
 }

@@ -25,7 +25,7 @@ public final class Wrap {
         return pieces(prefix, pieces, gap, WIDTH);
     }
 
-    private static List<String> pieces(String prefix, List<String> pieces, String gap, int width) {
+    public static List<String> pieces(String prefix, List<String> pieces, String gap, int width) {
         String indent = " ".repeat(prefix.length());
         int room = width - indent.length();
         List<String> lines = new ArrayList<>();

@@ -53,6 +53,15 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
                         : differences.get(0).words());
     }
 
+    /** The implementation's result of the step if it differs from the specification's, otherwise {@code same}. */
+    public String implResult(String same) {
+        return differences.stream()
+                .filter(one -> one.path().equals("result"))
+                .map(Difference::impl)
+                .findFirst()
+                .orElse(same);
+    }
+
     /** A one-line summary. */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0);

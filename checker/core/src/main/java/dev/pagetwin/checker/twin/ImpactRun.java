@@ -69,7 +69,7 @@ public final class ImpactRun {
                 op,
                 before,
                 new Outcome(twin.result(), twin.machine()),
-                answer(divergence, twin.result().text()));
+                divergence.implResult(twin.result().text()));
     }
 
     private static @Nullable ImpactRun entered(StepChecker other, Op op, Machine before, Outcome spec, String answer) {
@@ -112,7 +112,7 @@ public final class ImpactRun {
             return null;
         }
         String expected = twin.result().text();
-        String answer = answer(divergence, expected);
+        String answer = divergence.implResult(expected);
         StepChecker other = twin.checker();
         try {
             Machine now = other.implMachine(twin.machine());
@@ -129,15 +129,6 @@ public final class ImpactRun {
             // The state is too corrupt to evaluate.
             return null;
         }
-    }
-
-    /** The implementation's result, given the expected one. */
-    private static String answer(Divergence divergence, String expected) {
-        return divergence.differences().stream()
-                .filter(one -> one.path().equals("result"))
-                .map(Difference::impl)
-                .findFirst()
-                .orElse(expected);
     }
 
     /** Whether the operation simulates an extra page reference held outside the model. */

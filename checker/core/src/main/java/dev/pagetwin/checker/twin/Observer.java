@@ -8,23 +8,14 @@ import dev.pagetwin.spec.op.Op;
 /** Receives the events of a {@link Twin} run, to measure coverage. */
 public interface Observer {
     /** Ignores all events. */
-    Observer NONE = new Observer() {
-        @Override
-        public void stepped(Machine before, Op op, Result result) {}
-
-        @Override
-        public void judged(String property, long reached) {}
-
-        @Override
-        public void changed(BlockChange change, long times) {}
-    };
+    Observer NONE = (before, op, result) -> {};
 
     /** The specification took a step from this state, or rejected it. */
     void stepped(Machine before, Op op, Result result);
 
     /** Reports how often a property's precondition was met. */
-    void judged(String property, long reached);
+    default void judged(String property, long reached) {}
 
     /** Reports how often a contpte block changed in this way, such as by folding or unfolding. */
-    void changed(BlockChange change, long times);
+    default void changed(BlockChange change, long times) {}
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Reflective access to Java record components. */
-final class Records {
+public final class Records {
     /** Cached because {@code getRecordComponents()} allocates on every call. */
     private static final ClassValue<List<RecordComponent>> COMPONENTS = new ClassValue<>() {
         @Override
@@ -16,11 +16,11 @@ final class Records {
 
     private Records() {}
 
-    static List<RecordComponent> components(Record value) {
+    public static List<RecordComponent> components(Record value) {
         return COMPONENTS.get(value.getClass());
     }
 
-    static @Nullable Object get(Record value, RecordComponent component) {
+    public static @Nullable Object get(Record value, RecordComponent component) {
         try {
             return component.getAccessor().invoke(value);
         } catch (ReflectiveOperationException e) {

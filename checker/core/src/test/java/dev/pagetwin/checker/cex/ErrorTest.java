@@ -26,12 +26,12 @@ class ErrorTest {
             "regions such as 0+8:8+2/1: first page + pages, first page + pages of tag " + "storage / pages of a block";
 
     private static final List<Row> HEADER = List.of(
-            row("version", "cex 2", "cex 3", "1:5: found version '3', expected version 1 or 2, which this tool reads"),
+            row("version", "cex 2", "cex 3", "1:5: found version '3', expected version 2, which this tool reads"),
             row(
                     "no version",
                     "cex 2    a pagetwin counterexample; pagetwin show FILE explains it",
                     "cex",
-                    "1:4: found the end of the line, expected version 1 or 2, which this tool reads"),
+                    "1:4: found the end of the line, expected version 2, which this tool reads"),
             row(
                     "another format",
                     "cex 2",

@@ -67,12 +67,6 @@ class FormatTest {
     }
 
     @Test
-    void filesOfTheFirstVersionAreRead() throws CexException {
-        String first = Samples.TEXT.replaceFirst("cex 2.*", "cex 1").replaceFirst("---\n$", "");
-        assertThat(Counterexamples.parse("f.cex", first)).isEqualTo(sample());
-    }
-
-    @Test
     void spacesBetweenColumnsAreNotCounted() throws CexException {
         String loose = Samples.TEXT
                 .replace("id       restore", "id restore")

@@ -44,13 +44,6 @@ class MailTest {
     }
 
     @Test
-    void readsTheFirstFormatFromAMail() throws CexException {
-        String first = Samples.TEXT.replaceFirst("cex 2.*", "cex 1").replaceFirst("---\n$", "");
-        assertSame(HEAD + "\n" + first + "\nRegards\n");
-        assertSame(HEAD + "\n" + quoted(first, "> ") + "Regards\n");
-    }
-
-    @Test
     void linesThatWereBrokenOnTheWayAreWholeAgain() throws CexException {
         for (int width : List.of(72, 66, 60)) {
             List<String> lines = new ArrayList<>();

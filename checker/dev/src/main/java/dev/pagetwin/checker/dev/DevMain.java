@@ -5,8 +5,7 @@ import dev.pagetwin.checker.cli.Main;
 
 /** The entry point of {@code pagetwin-dev}: pagetwin with the commands that test and measure pagetwin itself. */
 public final class DevMain {
-    static final Commands COMMANDS =
-            Commands.USER.with("pagetwin-dev", HuntCommand.class, TagsCommand.class, InjectCommand.class);
+    static final Commands COMMANDS = Commands.USER.with("pagetwin-dev", HuntCommand.class, InjectCommand.class);
 
     private DevMain() {}
 

@@ -14,35 +14,24 @@ import dev.pagetwin.checker.html.Throughput;
 import dev.pagetwin.checker.options.BudgetOptions;
 import dev.pagetwin.checker.options.Command;
 import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.EngineOptions;
 import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.options.ProgressReporter;
 import dev.pagetwin.checker.options.Reports;
 import dev.pagetwin.checker.options.SeedOptions;
-import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.HuntReport;
 import dev.pagetwin.checker.report.RecordedRun;
-import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.run.Failures;
 import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Progress;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ShardedHunt;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.twin.Compare;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
@@ -59,7 +48,6 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  pagetwin-dev hunt --all --seed 1",
-            "  pagetwin-dev hunt --all --seed 1 --seeds 5",
             "  pagetwin-dev hunt unuse-forgets-restore --out found"
         })
 final class HuntCommand extends Command {
@@ -82,14 +70,6 @@ final class HuntCommand extends Command {
     private SeedOptions seedOptions = new SeedOptions();
 
     @Option(
-            names = "--seeds",
-            paramLabel = "N",
-            converter = Converters.Count.class,
-            description = "Search from N consecutive seeds and report how often shrinking reaches the proven "
-                    + "minimum. Writes nothing.")
-    private @Nullable Integer seeds;
-
-    @Option(
             names = "--compare",
             paramLabel = "WHAT",
             converter = Converters.What.class,
@@ -107,9 +87,6 @@ final class HuntCommand extends Command {
     private boolean bless;
 
     @Mixin
-    private EngineOptions engine = new EngineOptions();
-
-    @Mixin
     private Reports reports = new Reports();
 
     private final Throughput throughput = new Throughput();
@@ -121,9 +98,6 @@ final class HuntCommand extends Command {
         pollsStop();
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
-        if (seeds != null) {
-            return lengths(bugs, seeds);
-        }
         return reports.run(
                 this, budgetOptions.budget(), seedOptions.seed(), null, out, context -> hunt(bugs, context.progress()));
     }
@@ -132,15 +106,13 @@ final class HuntCommand extends Command {
         Bless blessing = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
         throughput.at("all bugs", 0);
-        try (@Nullable Cluster cluster = engine.connect(budgetOptions)) {
-            for (SeededBug bug : bugs) {
-                String which = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
-                HuntReport.Row row = row(bug, which, cluster, blessing, reporter);
-                if (row.caught().counterexample() == null && stop().requested()) {
-                    break;
-                }
-                rows.add(row);
+        for (SeededBug bug : bugs) {
+            String which = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
+            HuntReport.Row row = row(bug, which, blessing, reporter);
+            if (row.caught().counterexample() == null && stop().requested()) {
+                break;
             }
+            rows.add(row);
         }
         List<String> left = bugs.subList(rows.size(), bugs.size()).stream()
                 .map(SeededBug::id)
@@ -152,54 +124,10 @@ final class HuntCommand extends Command {
                 .toList();
         return new RunResult(
                 tests,
-                report.lines(Colours.PLAIN),
+                report.lines(),
                 report.sentence().replaceFirst("^\\w+: ", ""),
                 report.json(),
                 last -> RunPages.of(report, links, throughput).html(last));
-    }
-
-    /** Searches for each bug from several seeds and compares the lengths with the committed ones. */
-    private int lengths(List<SeededBug> bugs, int several) {
-        reject("with --seeds", "--master", "--shards", "--conf");
-        if (!engine.isLocal()) {
-            throw new BadInput("--seeds: found --engine too, expected one of them");
-        }
-        if (out != null || bless || compare != null) {
-            throw new BadInput("--seeds: found --out, --bless or --compare too, expected none of them");
-        }
-        if (reports.wanted()) {
-            throw new BadInput("--seeds: found --html or a report too, expected none of them");
-        }
-        List<Long> from = LongStream.range(0, several)
-                .mapToObj(i -> seedOptions.seed() + i)
-                .toList();
-        List<LengthsReport.Row> rows = new ArrayList<>();
-        Map<String, Boolean> proven = new HashMap<>();
-        bugs.forEach(bug -> proven.put(bug.id(), isProven(bug)));
-        try (ProgressReporter reporter = progressReporter("hunt")) {
-            for (SeededBug bug : bugs) {
-                long begun = System.nanoTime();
-                List<Hunt.Detected> caught = new ArrayList<>();
-                for (long one : from) {
-                    String which = String.format(
-                            Locale.ROOT, "%d of %d, %s, seed %d", rows.size() + 1, bugs.size(), bug.id(), one);
-                    Progress progress = progress(which, System.nanoTime(), reporter);
-                    caught.add(new Hunt(one, stop()).bug(bug, bug.compare(), budgetOptions.limit(DEFAULT), progress));
-                }
-                if (stop().requested()) {
-                    break;
-                }
-                boolean known = proven.getOrDefault(bug.id(), false);
-                rows.add(new LengthsReport.Row(bug, known, caught, System.nanoTime() - begun));
-            }
-        }
-        LengthsReport report = new LengthsReport(from, rows, bugs.size() - rows.size());
-        return print(reports.json(), report.json(), report.lines(paint()), report.sentence(), report.all());
-    }
-
-    /** Whether the bug's committed counterexample is known to be the shortest. */
-    private static boolean isProven(SeededBug bug) {
-        return CexFiles.read(bug.file()).counterexample().minimal().claim() == Minimal.Claim.SHORTEST;
     }
 
     private List<SeededBug> bugs() {
@@ -216,23 +144,11 @@ final class HuntCommand extends Command {
         return bugs;
     }
 
-    private Hunt.Detected caught(SeededBug bug, Compare what, @Nullable Cluster cluster, Progress progress) {
-        Long steps = budgetOptions.steps();
-        if (cluster == null || steps == null) {
-            return new Hunt(seedOptions.seed(), stop()).bug(bug, what, budgetOptions.limit(DEFAULT), progress);
-        }
-        try {
-            return new ShardedHunt(cluster, seedOptions.seed()).bug(bug, what, steps, progress);
-        } catch (IOException e) {
-            throw new BadInput("hunt: cannot continue, " + Output.reason(e));
-        }
-    }
-
-    private HuntReport.Row row(
-            SeededBug bug, String which, @Nullable Cluster cluster, @Nullable Bless blessing, Progress reporter) {
+    private HuntReport.Row row(SeededBug bug, String which, @Nullable Bless blessing, Progress reporter) {
         long begun = System.nanoTime();
         Compare what = compare == null ? bug.compare() : compare;
-        Hunt.Detected caught = caught(bug, what, cluster, progress(which, begun, reporter));
+        Hunt.Detected caught = new Hunt(seedOptions.seed(), stop())
+                .bug(bug, what, budgetOptions.limit(DEFAULT), progress(which, begun, reporter));
         long nanos = System.nanoTime() - begun;
         taken += caught.steps();
         throughput.at("all bugs", taken);

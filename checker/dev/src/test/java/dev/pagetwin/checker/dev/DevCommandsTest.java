@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Help, bad input, interrupts and unwritable files of the maintainers' commands. */
@@ -56,8 +55,7 @@ class DevCommandsTest {
                     hunt nope | hunt: found 'nope', expected a seeded bug
                     hunt --all --compare x | 'x' is not one of state, results; see pagetwin-dev hunt --help
                     hunt BUG --out /dev/null/out | /dev/null is not a directory
-                    hunt BUG --seeds 1 --steps 1 --shards 2 | --shards
-                    hunt --all --steps 5 --engine spark | found no such engine on the class path
+                    check --steps 5 --engine spark | found no such engine on the class path
                     """)
     void badInputGetsOneLine(String line, String message) {
         Ran ran = Dev.run(words(line));
@@ -94,12 +92,6 @@ class DevCommandsTest {
         Ran ran = Dev.run("hunt", "unuse-forgets-restore", "--steps", 3, "--quiet");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(ran.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"hunt --all --seeds 2", "tags --pages 100 --rounds 1"})
-    void interruptedCommandIsInconclusive(String line) {
-        assertThat(Ran.by(DevMain.COMMANDS, true, words(line)).code()).isEqualTo(ExitCode.INCONCLUSIVE);
     }
 
     @Test

@@ -323,7 +323,6 @@ class ExportsTest {
                 blocker.resolve("x"));
         bad("--sarif " + temp + ": found a directory, expected the name of a file", "explore", "--sarif", temp);
         bad("--html " + temp + ": found a directory, expected the name of a file", "show", file, "--html", temp);
-        bad("--seeds: found --html or a report too, expected none of them", "hunt", BUG, "--seeds", 2, "--html", temp);
         assertThat(names(temp)).containsExactly("a");
     }
 

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.catalogue.Catalogue;
 import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.twin.Design;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class BuiltInCatalogue implements Catalogue {
             return known;
         }
         try {
-            return Designs.ofClass(name, classpath);
+            return UserDesign.load(name, classpath);
         } catch (DesignException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

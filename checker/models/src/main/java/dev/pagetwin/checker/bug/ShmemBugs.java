@@ -33,7 +33,7 @@ final class ShmemBugs {
                         @Override
                         protected void moveIn(int off, int slot, int pfn) {
                             addToPageCache(off, pfn);
-                            swapFree(slot);
+                            k.release.swapFree(slot);
                             k.release.freeSwap(pfn);
                             restore(off, slot, pfn);
                         }
@@ -42,7 +42,7 @@ final class ShmemBugs {
                 @Override
                 protected void unuseEntry(int off, int slot, int pfn) {
                     addToPageCache(off, pfn);
-                    swapFree(slot);
+                    k.release.swapFree(slot);
                     k.release.freeSwap(pfn);
                 }
             }),

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.twin.Design;
-import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -64,14 +63,5 @@ public final class Designs {
     /** The design with this name, or null. */
     public static @Nullable Design named(String name) {
         return ALL.stream().filter(d -> d.name().equals(name)).findFirst().orElse(null);
-    }
-
-    /**
-     * Loads a user-supplied design.
-     *
-     * @throws DesignException if the class cannot be loaded or is not a design
-     */
-    public static UserDesign ofClass(String className, List<Path> classpath) throws DesignException {
-        return UserDesign.load(className, classpath);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.design.DesignException;
 import dev.pagetwin.checker.design.Designs;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.Bounds;
@@ -68,7 +69,7 @@ class StepCheckerTest {
 
     @Test
     void reportsAnExceptionAsACrash() throws DesignException {
-        Design design = Designs.ofClass(Thrower.class.getName(), List.of());
+        Design design = UserDesign.load(Thrower.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(design));
         assertThat(found.failure()).isEqualTo(FailureClass.CRASH);
         assertThat(found.differences()).extracting(Difference::path).containsExactly("exception");
@@ -87,7 +88,7 @@ class StepCheckerTest {
     /** JIT-compiled code omits the message, so including it would make the output depend on earlier runs. */
     @Test
     void jvmExceptionTextDoesNotDependOnTheJit() throws DesignException {
-        Design design = Designs.ofClass(Beyond.class.getName(), List.of());
+        Design design = UserDesign.load(Beyond.class.getName(), List.of());
         Divergence found = Objects.requireNonNull(run(design));
         assertThat(found.differences())
                 .containsExactly(new Difference("exception", "none", "ArrayIndexOutOfBoundsException"));

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.export;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
@@ -8,12 +7,16 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.OpText;
 import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.report.RecordedRun;
-import dev.pagetwin.checker.twin.ValueReader;
+import dev.pagetwin.checker.twin.Records;
+import dev.pagetwin.checker.twin.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.IdMap;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -56,8 +59,8 @@ public final class Itf {
                 step == null
                         ? "boot"
                         : OpText.of(step.op()) + " = " + step.result().text());
-        json.add("spec", side(frame.spec()));
-        json.add("impl", side(frame.impl()));
+        json.add("spec", value(frame.spec()));
+        json.add("impl", value(frame.impl()));
         return json;
     }
 
@@ -69,66 +72,33 @@ public final class Itf {
         return json;
     }
 
-    private static JsonElement side(RecordedRun.@Nullable Side side) {
-        if (side == null) {
-            return new Values().none();
+    /** A value of the specification in ITF's types. A member of a sealed interface becomes a variant. */
+    private static JsonElement value(@Nullable Object value) {
+        if (value == null) {
+            return Json.object("tag", "None", "value", Json.object("#tup", List.of()));
         }
-        JsonObject json = new JsonObject();
-        json.add("machine", ValueReader.read(side.machine(), new Values()));
-        json.add("accounting", ValueReader.read(side.accounting(), new Values()));
-        return json;
-    }
-
-    /** Values as the format writes them. */
-    private static final class Values implements ValueReader.Maker<JsonElement> {
-        @Override
-        public JsonElement word(String text) {
-            return new JsonPrimitive(text);
+        if (value instanceof Boolean flag) {
+            return new JsonPrimitive(flag);
         }
-
-        @Override
-        public JsonElement number(int value) {
-            return single("#bigint", new JsonPrimitive(String.valueOf(value)));
+        if (value instanceof Integer number) {
+            return Json.object("#bigint", number.toString());
         }
-
-        @Override
-        public JsonElement flag(boolean value) {
-            return new JsonPrimitive(value);
+        if (value instanceof IdMap<?, ?> map) {
+            List<List<Object>> pairs = new ArrayList<>();
+            map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), value(entry))));
+            return Json.object("#map", pairs);
         }
-
-        @Override
-        public JsonElement none() {
-            return variant("None", single("#tup", new JsonArray()));
+        if (value instanceof Collection<?> all) {
+            return Json.array(all, Itf::value);
         }
-
-        @Override
-        public JsonElement list(List<JsonElement> items) {
-            return Json.array(items, item -> item);
+        if (!(value instanceof Record record) || value instanceof Id) {
+            return new JsonPrimitive(ValueText.text(value));
         }
-
-        @Override
-        public JsonElement map(Map<String, JsonElement> entries) {
-            return single("#map", Json.array(entries.entrySet(), entry -> {
-                JsonArray pair = new JsonArray();
-                pair.add(entry.getKey());
-                pair.add(entry.getValue());
-                return pair;
-            }));
-        }
-
-        @Override
-        public JsonElement record(String type, Map<String, JsonElement> fields) {
-            JsonObject json = new JsonObject();
-            fields.forEach(json::add);
-            return type.isEmpty() ? json : variant(type, json);
-        }
-
-        private static JsonObject single(String name, JsonElement value) {
-            return Json.object(name, value);
-        }
-
-        private static JsonObject variant(String tag, JsonElement value) {
-            return Json.object("tag", tag, "value", value);
-        }
+        JsonObject fields = new JsonObject();
+        Records.components(record).forEach(one -> fields.add(one.getName(), value(Records.get(record, one))));
+        Class<?> outer = record.getClass().getEnclosingClass();
+        return outer != null && outer.isSealed()
+                ? Json.object("tag", OpKind.kebab(record.getClass().getSimpleName()), "value", fields)
+                : fields;
     }
 }

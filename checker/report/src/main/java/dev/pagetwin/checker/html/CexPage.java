@@ -4,7 +4,6 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.OpText;
 import dev.pagetwin.checker.report.CexText;
 import dev.pagetwin.checker.report.Lane;
-import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.FailureClass;
 import dev.pagetwin.spec.op.Ops;
@@ -49,28 +48,28 @@ public final class CexPage {
         model.put("title", cex.title());
         model.put("id", cex.id());
         model.put("verdict", verdict());
-        model.put(
-                "differences",
-                cex.divergence().differences().stream().map(CexPage::difference).toList());
-        model.put("why", cex.why().isEmpty() ? List.of() : List.of(cex.why()));
+        model.put("differences", cex.divergence().differences());
+        model.put("why", cex.why());
         model.put("description", paragraphs());
         model.put("again", again());
-        model.put("about", about());
+        model.put("about", CexText.about(cex).entrySet());
         model.put("found", report.found().stream().map(OpText::of).toList());
         model.put("removed", report.found().isEmpty() ? "" : removed());
         model.put("minimal", cex.minimal().text());
         model.put("last", last);
         model.put("first", first);
         model.put("cut", first > 1);
-        model.put("history", history());
+        model.put(
+                "history",
+                report.history().stream().filter(one -> one.step() >= first).toList());
         model.put("involved", String.join(", ", History.involved(cex)));
         model.put("steps", steps());
-        model.put("columns", columns());
         model.put("lanes", lanes());
         model.put("changed", parts(true));
         model.put("unchanged", parts(false));
         model.put("whole", report.states().whole());
-        model.put("possible", possible());
+        List<List<EnabledOps>> enabled = report.possible();
+        model.put("enabled", enabled.isEmpty() ? List.of() : enabled.get(enabled.size() - 1));
         model.put("counted", !report.possible().isEmpty());
         model.put("most", EnabledOps.MAX);
         model.put("properties", properties());
@@ -78,13 +77,6 @@ public final class CexPage {
         model.put("graph", StateGraph.of(cex, report.recording()).svg());
         model.put("data", Templates.data(CexReportJson.of(report)));
         return model;
-    }
-
-    private List<Map<String, Object>> history() {
-        return report.history().stream()
-                .filter(sentence -> sentence.step() >= first)
-                .map(sentence -> Map.<String, Object>of("step", sentence.step(), "text", sentence.text()))
-                .toList();
     }
 
     private String verdict() {
@@ -104,16 +96,6 @@ public final class CexPage {
                 + ".";
     }
 
-    private static Map<String, Object> difference(Difference difference) {
-        return Map.of("path", difference.path(), "spec", difference.spec(), "impl", difference.impl());
-    }
-
-    private List<Map<String, Object>> about() {
-        List<Map<String, Object>> rows = new ArrayList<>();
-        CexText.about(cex).forEach((name, value) -> rows.add(Map.of("name", name, "value", value)));
-        return rows;
-    }
-
     // ---- steps and timelines
 
     private List<Map<String, Object>> steps() {
@@ -125,27 +107,10 @@ public final class CexPage {
             row.put("op", Ops.kindOf(taken.op()).name());
             row.put("args", OpText.args(taken.op()));
             row.put("result", taken.result().text());
-            row.put("impl", step == last ? otherAnswer() : "");
+            row.put("impl", step == last ? cex.divergence().implResult("") : "");
             rows.add(row);
         }
         return rows;
-    }
-
-    private String otherAnswer() {
-        return cex.divergence().differences().stream()
-                .filter(d -> d.path().equals("result"))
-                .map(Difference::impl)
-                .findFirst()
-                .orElse("");
-    }
-
-    private List<Map<String, Object>> columns() {
-        List<Map<String, Object>> columns = new ArrayList<>();
-        for (int step = first; step <= last; step++) {
-            columns.add(Map.of(
-                    "n", step, "op", Ops.kindOf(cex.steps().get(step - 1).op()).name()));
-        }
-        return columns;
     }
 
     private List<Map<String, Object>> lanes() {
@@ -163,9 +128,7 @@ public final class CexPage {
                 }
                 gap(gap, cells);
                 gap = 0;
-                List<Map<String, Object>> attributes =
-                        change.attributes().stream().map(CexPage::attribute).toList();
-                cells.add(Map.of("gap", false, "attributes", attributes));
+                cells.add(Map.of("gap", false, "attributes", change.attributes()));
             }
             gap(gap, cells);
             rows.add(Map.of("name", lane.name(), "kind", lane.kind().words(), "cells", cells));
@@ -177,13 +140,6 @@ public final class CexPage {
         if (columns > 0) {
             cells.add(Map.of("gap", true, "span", columns));
         }
-    }
-
-    private static Map<String, Object> attribute(Lane.Attribute attribute) {
-        String impl = attribute.impl();
-        return impl == null
-                ? Map.of("split", false, "text", attribute.spec())
-                : Map.of("split", true, "spec", attribute.spec(), "impl", impl);
     }
 
     // ---- the last step's state
@@ -221,27 +177,6 @@ public final class CexPage {
 
     // ---- enabled operations and property results
 
-    private List<Map<String, Object>> possible() {
-        List<List<EnabledOps>> known = report.possible();
-        List<Map<String, Object>> rows = new ArrayList<>();
-        for (EnabledOps kind : known.isEmpty() ? List.<EnabledOps>of() : known.get(known.size() - 1)) {
-            rows.add(Map.of(
-                    "name",
-                    kind.name(),
-                    "n",
-                    kind.possible(),
-                    "all",
-                    kind.all(),
-                    "can",
-                    kind.can(),
-                    "cannot",
-                    kind.cannot(),
-                    "possible",
-                    kind.possible() > 0));
-        }
-        return rows;
-    }
-
     private List<Map<String, Object>> properties() {
         List<Map<String, Object>> rows = new ArrayList<>();
         for (Marks row : report.exercised()) {
@@ -249,35 +184,15 @@ public final class CexPage {
             for (Marks.Mark mark : row.marks().subList(first, last + 1)) {
                 marks.add(Map.of("sign", mark.shown, "class", mark.name().toLowerCase(Locale.ROOT)));
             }
-            rows.add(Map.of(
-                    "name",
-                    row.name(),
-                    "sentence",
-                    row.sentence(),
-                    "monitor",
-                    row.monitor(),
-                    "broken",
-                    row.broken(),
-                    "marks",
-                    marks));
+            rows.add(Map.of("property", row, "marks", marks));
         }
         return rows;
     }
 
     /** Joins consecutive description lines into paragraphs. */
     private List<String> paragraphs() {
-        List<String> paragraphs = new ArrayList<>();
-        StringBuilder open = new StringBuilder();
-        for (String line : cex.description()) {
-            if (line.isBlank()) {
-                paragraphs.add(open.toString());
-                open.setLength(0);
-            } else {
-                open.append(open.length() == 0 ? "" : " ").append(line.strip());
-            }
-        }
-        paragraphs.add(open.toString());
-        return paragraphs.stream().filter(text -> !text.isEmpty()).toList();
+        String text = cex.description().stream().map(String::strip).collect(Collectors.joining("\n"));
+        return List.of(text.strip().replaceAll("(?<=.)\n(?=.)", " ").split("\n+"));
     }
 
     /** Lists how many operations of each kind shrinking removed. */

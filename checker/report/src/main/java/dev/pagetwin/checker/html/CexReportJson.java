@@ -187,12 +187,8 @@ final class CexReportJson {
     }
 
     private static JsonObject marks(Marks row) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", row.name());
-        json.addProperty("sentence", row.sentence());
-        json.addProperty("monitor", row.monitor());
-        json.addProperty("marks", row.runs());
-        return json;
+        return Json.object(
+                "name", row.name(), "sentence", row.sentence(), "monitor", row.monitor(), "marks", row.runs());
     }
 
     /** Whether the replay failed at the recorded step, with the recorded failure class. */

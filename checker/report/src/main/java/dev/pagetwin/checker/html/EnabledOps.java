@@ -46,11 +46,7 @@ record EnabledOps(String name, int all, int possible, List<String> examples, Map
     }
 
     private static long size(List<OpKind> kinds, Bounds bounds) {
-        return kinds.stream()
-                .mapToLong(kind -> kind.args().stream()
-                        .mapToLong(arg -> arg.domain(bounds).size())
-                        .reduce(1, (a, b) -> a * b))
-                .sum();
+        return kinds.stream().mapToLong(kind -> kind.count(bounds)).sum();
     }
 
     /** Evaluates each kind of operation that has candidates, in order. */

@@ -179,11 +179,8 @@ public final class RunPages {
         }
         List<List<String>> rows = new ArrayList<>();
         report.replayed().bugs().forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
-        String skipped = report.replayed().skipped();
-        String note = skipped == null
-                ? report.replayed().held() + " of " + report.replayed().files()
-                        + " committed counterexamples gave the expected result."
-                : "Not replayed: " + skipped + ".";
+        String note = report.replayed().held() + " of " + report.replayed().files()
+                + " committed counterexamples gave the expected result.";
         return new Section(
                 "Seeded bugs caught by committed counterexamples", note, "", List.of("bug", "by its file"), rows);
     }
@@ -255,13 +252,11 @@ public final class RunPages {
 
     private static Section preconditions(ExploreReport report) {
         Map<String, Long> met = new LinkedHashMap<>();
-        for (ExplorationResult row : report.rows()) {
-            row.coverageCounts().forEach((name, n) -> {
-                if (name.startsWith("precondition ")) {
-                    met.merge(name.substring("precondition ".length()), n, Long::sum);
-                }
-            });
-        }
+        report.coverageCounts().forEach((name, n) -> {
+            if (name.startsWith("precondition ")) {
+                met.put(name.substring("precondition ".length()), n);
+            }
+        });
         return properties(met);
     }
 

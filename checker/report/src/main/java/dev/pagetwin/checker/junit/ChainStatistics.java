@@ -3,7 +3,6 @@ package dev.pagetwin.checker.junit;
 import dev.pagetwin.checker.twin.Observer;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.Ops;
 import dev.pagetwin.spec.preset.Preset;
@@ -70,12 +69,6 @@ final class ChainStatistics implements Observer {
         collector.collect(
                 result instanceof Result.Rejected ? REJECTED : Ops.kindOf(op).name());
     }
-
-    @Override
-    public void judged(String property, long reached) {}
-
-    @Override
-    public void changed(BlockChange change, long times) {}
 
     private void checkOperations(StatisticsCoverage coverage) {
         coverage.check(REJECTED).count((rejected, all) -> {

@@ -5,7 +5,6 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.AccessFlag;
-import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
@@ -41,7 +40,7 @@ final class Cells {
         for (var mm : m.bounds().mmIds()) {
             Mm space = m.mms().get(mm);
             out.put(mm.symbol(), space == null ? "does not exist" : "exists");
-            out.put(mm + " call", space == null ? "none" : call(space.call()));
+            out.put(mm + " call", space == null ? "none" : ValueText.text(space.call()));
             for (var va : m.bounds().vaIds()) {
                 Vma vma = space == null ? null : space.vmas().get(va);
                 out.put(
@@ -121,10 +120,6 @@ final class Cells {
             return "not pinned";
         }
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
-    }
-
-    private static String call(@Nullable Call call) {
-        return ValueText.text(call);
     }
 
     private void page(String lane, Page page, @Nullable Folio folio) {

@@ -153,12 +153,8 @@ public final class CexText {
 
     /** The implementation's result of the last step, if it differs. */
     private String otherAnswer() {
-        for (Difference d : cex.divergence().differences()) {
-            if (d.path().equals("result")) {
-                return "   (impl " + d.impl() + ")";
-            }
-        }
-        return "";
+        String impl = cex.divergence().implResult("");
+        return impl.isEmpty() ? "" : "   (impl " + impl + ")";
     }
 
     private static String name(Counterexample.Step step) {

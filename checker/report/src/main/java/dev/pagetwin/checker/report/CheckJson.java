@@ -48,12 +48,8 @@ public final class CheckJson {
     private static JsonObject operation(OpKind kind, Coverage.Counts counts) {
         JsonObject reasons = new JsonObject();
         counts.rejected().forEach((reason, n) -> reasons.addProperty(reason.text(), n));
-        JsonObject json = new JsonObject();
-        json.addProperty("name", kind.name());
-        json.addProperty("taken", counts.taken());
-        json.addProperty("failed", counts.failed());
-        json.add("rejected", reasons);
-        return json;
+        return Json.object(
+                "name", kind.name(), "taken", counts.taken(), "failed", counts.failed(), "rejected", reasons);
     }
 
     private static JsonObject property(CheckReport report, String name) {
@@ -79,18 +75,13 @@ public final class CheckJson {
     }
 
     private static JsonObject replayed(Replayed replayed) {
-        JsonObject bugs = new JsonObject();
-        replayed.bugs().forEach(bugs::addProperty);
         JsonObject json = new JsonObject();
-        json.add("skipped", Json.orNull(replayed.skipped()));
         json.addProperty("files", replayed.files());
         json.addProperty("held", replayed.held());
         json.add("findings", Json.strings(replayed.findings()));
-        json.add("bugsCaught", bugs);
+        json.add("bugsCaught", Json.of(replayed.bugs()));
         if (replayed.onTarget()) {
-            JsonObject skips = new JsonObject();
-            replayed.skips().forEach(skips::addProperty);
-            json.add("skippedFiles", skips);
+            json.add("skippedFiles", Json.of(replayed.skips()));
         }
         return json;
     }

@@ -70,9 +70,7 @@ public record CheckReport(
     }
 
     private String holds() {
-        String bugs = replayed.skipped() != null
-                ? "counterexamples not replayed"
-                : replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
+        String bugs = replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
         return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presets.size(), "preset")
                 + " without a divergence, " + bugs;
     }

@@ -14,17 +14,15 @@ import java.util.Locale;
 /** The text report of a check. */
 public final class CheckText {
     private final CheckReport report;
-    private final Colours paint;
     private final List<String> lines = new ArrayList<>();
 
-    private CheckText(CheckReport report, Colours paint) {
+    private CheckText(CheckReport report) {
         this.report = report;
-        this.paint = paint;
     }
 
     /** The test scope, its limits and suggested next commands. */
-    public static List<String> summary(CheckReport report, Colours paint) {
-        CheckText text = new CheckText(report, paint);
+    public static List<String> summary(CheckReport report) {
+        CheckText text = new CheckText(report);
         text.compared();
         text.bugs();
         if (report.divergence() == null) {
@@ -34,8 +32,8 @@ public final class CheckText {
     }
 
     /** The coverage tables; {@code races} adds the table of races. */
-    public static List<String> tables(CheckReport report, boolean races, Colours paint) {
-        CheckText text = new CheckText(report, paint);
+    public static List<String> tables(CheckReport report, boolean races) {
+        CheckText text = new CheckText(report);
         text.presets();
         if (report.divergence() == null) {
             text.operations();
@@ -123,7 +121,7 @@ public final class CheckText {
         RaceCoverage races = report.coverage().races();
         lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(races)));
         if (all) {
-            lines.addAll(RaceCoverageText.lines(races, paint));
+            lines.addAll(RaceCoverageText.lines(races));
         }
         lines.add("");
     }
@@ -134,13 +132,10 @@ public final class CheckText {
             say("replay", replayed.countsAndReasons());
             return;
         }
-        String skipped = replayed.skipped();
         say(
                 "bugs caught",
-                skipped != null
-                        ? "SKIP: " + skipped
-                        : replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
-                                + Phrases.count(replayed.files(), "counterexample"));
+                replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
+                        + Phrases.count(replayed.files(), "counterexample"));
         replayed.skips()
                 .forEach((reason, count) -> say("skipped", Phrases.count(count, "counterexample") + ": " + reason));
     }
@@ -154,7 +149,7 @@ public final class CheckText {
     }
 
     private void add(Table table) {
-        lines.addAll(table.lines(paint));
+        lines.addAll(table.lines(Colours.PLAIN));
         lines.add("");
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.report;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import dev.pagetwin.checker.cex.Counterexample;
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.search.pair.ExplorationResult;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** An exhaustive search as one JSON document. */
 final class ExploreJson {
@@ -25,7 +25,9 @@ final class ExploreJson {
         json.add("left", Json.strings(report.left()));
         json.add("neverReached", Json.strings(report.neverReached()));
         json.add("rejectionsNeverGiven", Json.strings(report.rejectionsNeverGiven()));
-        json.add("coverageCounts", counts(report.coverageCounts(), false));
+        Map<String, Long> reached = new TreeMap<>(report.coverageCounts());
+        reached.values().removeIf(n -> n == 0);
+        json.add("coverageCounts", Json.of(reached));
         Counterexample cex = report.found();
         json.add("divergence", cex == null ? JsonNull.INSTANCE : CexJson.of(cex));
         json.add("file", Json.orNull(report.file()));
@@ -41,16 +43,14 @@ final class ExploreJson {
         json.addProperty("states", outcome.distinct());
         json.addProperty("transitions", outcome.transitions());
         json.addProperty("depth", row.depth());
-        JsonArray levels = new JsonArray();
-        outcome.levels().forEach(levels::add);
-        json.add("levels", levels);
+        json.add("levels", Json.of(outcome.levels()));
         json.addProperty("stuck", row.stuck());
         json.addProperty("otherDisagreements", row.unwanted());
         json.addProperty("collisionOdds", outcome.collisionOdds());
         json.add("limit", Json.orNull(outcome.reason()));
-        json.add("taken", counts(row.taken(), true));
+        json.add("taken", Json.of(row.taken()));
         json.add("neverReached", never(row));
-        json.add("actions", Json.array(outcome.actions(), ExploreJson::action));
+        json.add("actions", Json.of(outcome.actions()));
         return json;
     }
 
@@ -61,25 +61,6 @@ final class ExploreJson {
         json.add("preconditions", Json.strings(row.preconditionsNeverMet()));
         json.add("races", Json.strings(row.racesNeverReached()));
         json.add("rejections", Json.strings(row.rejectionsNeverGiven()));
-        return json;
-    }
-
-    private static JsonObject action(SearchResult.Coverage action) {
-        JsonObject json = new JsonObject();
-        json.addProperty("action", action.action());
-        json.addProperty("enabled", action.enabled());
-        json.addProperty("taken", action.taken());
-        json.addProperty("fresh", action.fresh());
-        return json;
-    }
-
-    private static JsonObject counts(Map<String, Long> counts, boolean zeros) {
-        JsonObject json = new JsonObject();
-        counts.forEach((name, n) -> {
-            if (zeros || n > 0) {
-                json.addProperty(name, n);
-            }
-        });
         return json;
     }
 

@@ -79,8 +79,8 @@ public record ExploreReport(
     }
 
     /** The text report. */
-    public List<String> lines(Colours paint) {
-        return new ExploreText(this, paint).lines();
+    public List<String> lines() {
+        return new ExploreText(this).lines();
     }
 
     /** The JSON report. */
@@ -124,7 +124,7 @@ public record ExploreReport(
     }
 
     /** Coverage counters, summed over all presets. */
-    Map<String, Long> coverageCounts() {
+    public Map<String, Long> coverageCounts() {
         return sum(ExplorationResult::coverageCounts);
     }
 

@@ -14,11 +14,9 @@ import java.util.stream.Collectors;
 /** The text report of an exhaustive search. */
 final class ExploreText {
     private final ExploreReport report;
-    private final Colours paint;
 
-    ExploreText(ExploreReport report, Colours paint) {
+    ExploreText(ExploreReport report) {
         this.report = report;
-        this.paint = paint;
     }
 
     List<String> lines() {
@@ -71,7 +69,7 @@ final class ExploreText {
                     row.bytes() / Math.max(1, outcome.distinct()),
                     odds(outcome.collisionOdds()));
         }
-        return table.lines(paint);
+        return table.lines(Colours.PLAIN);
     }
 
     /** Coverage gaps per preset. */
@@ -87,7 +85,7 @@ final class ExploreText {
                     row.racesNeverReached().size(),
                     row.rejectionsNeverGiven().size());
         }
-        return table.lines(paint);
+        return table.lines(Colours.PLAIN);
     }
 
     private String arguments() {

@@ -39,7 +39,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     }
 
     /** A table with a row for each bug. */
-    public List<String> lines(Colours paint) {
+    public List<String> lines() {
         String file = files() ? "file" : "";
         Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
         for (Row row : rows) {
@@ -55,7 +55,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                     cex == null ? "not found" : bug.property(),
                     row.file());
         }
-        List<String> lines = new ArrayList<>(table.lines(paint));
+        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         if (rows.stream()
                 .map(row -> row.caught().counterexample())
                 .anyMatch(cex -> cex != null && cex.divergence().leaksInformation())) {

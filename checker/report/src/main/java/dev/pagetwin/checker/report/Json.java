@@ -7,7 +7,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.pagetwin.checker.twin.Difference;
 import dev.pagetwin.checker.twin.Divergence;
 import dev.pagetwin.checker.twin.ValueText;
 import java.util.Collection;
@@ -27,6 +26,11 @@ public final class Json {
     /** Pretty-prints JSON without a trailing newline. */
     public static String text(JsonElement json) {
         return GSON.toJson(json);
+    }
+
+    /** A record, map or list as JSON, with members in their order. */
+    public static JsonElement of(Object value) {
+        return GSON.toJsonTree(value);
     }
 
     /** An object of names and values in turn. A value is JSON, a string, a number, a boolean or a list of these. */
@@ -61,12 +65,8 @@ public final class Json {
         json.addProperty("class", ValueText.text(divergence.failure()));
         json.addProperty("step", divergence.step());
         json.add("breaks", strings(divergence.broken()));
-        json.add("differences", array(divergence.differences(), Json::difference));
+        json.add("differences", of(divergence.differences()));
         return json;
-    }
-
-    private static JsonObject difference(Difference difference) {
-        return object("path", difference.path(), "spec", difference.spec(), "impl", difference.impl());
     }
 
     /** Converts nanoseconds to seconds, rounded to the millisecond. */

@@ -18,11 +18,6 @@ public record Lane(LaneKind kind, String name, List<Change> changes) {
         public String text() {
             return attributes.stream().map(Attribute::text).collect(Collectors.joining(", "));
         }
-
-        /** Whether specification and implementation differ here. */
-        public boolean split() {
-            return attributes.stream().anyMatch(attribute -> attribute.impl() != null);
-        }
     }
 
     /**

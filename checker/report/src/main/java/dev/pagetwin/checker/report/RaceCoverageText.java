@@ -23,7 +23,7 @@ final class RaceCoverageText {
     }
 
     /** One row per in-progress activity, then the uncovered races, and the impossible ones with reasons. */
-    static List<String> lines(RaceCoverage races, Colours paint) {
+    static List<String> lines(RaceCoverage races) {
         Table table = new Table("in flight", ">operations taken", ">impossible", ">never reached");
         for (int i = 0; i < InFlight.ALL.size(); i++) {
             int[] cells = new int[3];
@@ -34,7 +34,7 @@ final class RaceCoverageText {
             }
             table.row(InFlight.ALL.get(i).name(), cells[0], cells[1], cells[2]);
         }
-        List<String> lines = new ArrayList<>(table.lines(paint));
+        List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         lines.add("");
         lines.addAll(Wrap.words("never reached  ", words(races.neverReached())));
         lines.addAll(Wrap.words("reached but marked impossible  ", words(races.reachedThoughImpossible())));

@@ -4,11 +4,10 @@ import dev.pagetwin.checker.text.Phrases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replay totals: {@code files} ran and {@code held} passed. {@code bugs} says which seeded bugs reproduced, {@code
- * skipped} why nothing ran, and {@code skips} counts skipped files by reason. {@code onTarget} means that the user's
+ * Replay totals: {@code files} ran and {@code held} passed. {@code bugs} says which seeded bugs reproduced,
+ * and {@code skips} counts skipped files by reason. {@code onTarget} means that the user's
  * design was tested.
  */
 public record Replayed(
@@ -16,7 +15,6 @@ public record Replayed(
         int held,
         List<String> findings,
         Map<String, Boolean> bugs,
-        @Nullable String skipped,
         boolean onTarget,
         Map<String, Integer> skips) {
 
@@ -31,11 +29,6 @@ public record Replayed(
         StringBuilder text = new StringBuilder(counts());
         skips.forEach((reason, count) -> text.append(" (" + count + ": " + reason + ")"));
         return text.toString();
-    }
-
-    /** Nothing replayed, for a reason. */
-    public static Replayed skipped(String why) {
-        return new Replayed(0, 0, List.of(), Map.of(), why, false, Map.of());
     }
 
     /** The number of seeded bugs reproduced. */

@@ -6,7 +6,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.report.Lane;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.twin.Compare;
 import java.nio.charset.StandardCharsets;
@@ -80,8 +79,9 @@ class CexPageTest {
         boolean differs = end.impl() != null && !end.spec().equals(end.impl());
         Set<Integer> split = new TreeSet<>();
         report.lanes()
-                .forEach(lane ->
-                        lane.changes().stream().filter(Lane.Change::split).forEach(change -> split.add(change.step())));
+                .forEach(lane -> lane.changes().stream()
+                        .filter(change -> change.attributes().stream().anyMatch(one -> one.impl() != null))
+                        .forEach(change -> split.add(change.step())));
         // Where states are compared, the first difference ends the run.
         if (cex.compare() == Compare.STATE) {
             assertThat(split).as(cex.id()).isSubsetOf(differs ? Set.of(report.steps()) : Set.of());

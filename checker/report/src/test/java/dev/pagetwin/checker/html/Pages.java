@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -95,7 +96,7 @@ public final class Pages {
                 "mte",
                 0,
                 "0 steps",
-                Replayed.skipped("nobody asked"),
+                new Replayed(0, 0, List.of(), Map.of(), false, Map.of()),
                 List.of("a note"),
                 List.of(),
                 new Coverage(),

@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CheckReportTest {
-    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), null, false, Map.of());
+    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), false, Map.of());
 
     private static CheckReport report(Coverage coverage, Replayed replayed) {
         List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
@@ -65,24 +65,16 @@ class CheckReportTest {
 
     @Test
     void isIncompleteIfABugHasNoCounterexample() {
-        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), null, false, Map.of());
+        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), false, Map.of());
         assertThat(report(everything(), replayed).sentence())
                 .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
     }
 
     @Test
     void divergesIfACounterexampleDoesNotHold() {
-        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), null, false, Map.of());
+        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
         assertThat(CheckJson.of(report).toString()).contains("a.cex: wrong");
-    }
-
-    @Test
-    void reportsSkippedFiles() {
-        CheckReport report = report(everything(), Replayed.skipped("not about this design"));
-        assertThat(report.verdict()).isEqualTo(Verdict.PASS);
-        assertThat(report.sentence()).endsWith("counterexamples not replayed");
-        assertThat(CheckText.summary(report, Colours.PLAIN)).contains("bugs caught   SKIP: not about this design");
     }
 }

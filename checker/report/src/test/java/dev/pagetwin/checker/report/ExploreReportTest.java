@@ -62,7 +62,7 @@ class ExploreReportTest {
         assertThat(report.rejectionsNeverGiven())
                 .contains("fault not-permitted", "munmap out-of-range")
                 .doesNotContain("exit last-mm", "swapon swap-not-off");
-        assertThat(String.join("\n", report.lines(Colours.PLAIN)))
+        assertThat(String.join("\n", report.lines()))
                 .contains("arguments never taken  tiny-unmap: reclaim.writeback tagalloc=fails");
         JsonObject preset = report.json().getAsJsonArray("presets").get(0).getAsJsonObject();
         JsonObject never = preset.getAsJsonObject("neverReached");

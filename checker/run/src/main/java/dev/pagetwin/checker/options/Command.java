@@ -8,7 +8,6 @@ import dev.pagetwin.checker.report.Json;
 import dev.pagetwin.checker.run.CexFiles;
 import dev.pagetwin.checker.stop.Stop;
 import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.ExitCode;
 import dev.pagetwin.checker.target.Verdict;
 import dev.pagetwin.checker.text.Wrap;
 import java.io.PrintWriter;
@@ -69,20 +68,6 @@ public abstract class Command implements Callable<Integer> {
 
     public void print(JsonElement json) {
         out().println(Json.text(json));
-    }
-
-    /** Prints a report as JSON or text, and returns the exit code for PASS or INCONCLUSIVE. */
-    public int print(boolean json, JsonElement document, List<String> lines, String sentence, boolean holds) {
-        if (json) {
-            print(document);
-        } else {
-            if (!root().quiet()) {
-                print(lines);
-                out().println();
-            }
-            conclude(holds ? Verdict.PASS : Verdict.INCONCLUSIVE, sentence);
-        }
-        return holds ? ExitCode.PASS : ExitCode.INCONCLUSIVE;
     }
 
     /** Prints the verdict, unwrapped with --quiet. */

@@ -57,11 +57,6 @@ public final class Reports {
         return html;
     }
 
-    /** Whether a report file was requested. */
-    public boolean wanted() {
-        return junit != null || ktap != null || sarif != null || html != null;
-    }
-
     /** Runs the work, reports its results and returns the exit code. {@code out} is null if it writes no files. */
     public int run(
             Command command,

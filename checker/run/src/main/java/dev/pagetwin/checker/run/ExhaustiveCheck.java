@@ -5,7 +5,6 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
 import dev.pagetwin.checker.html.RunPages;
 import dev.pagetwin.checker.html.Throughput;
-import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.ExploreReport;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.search.DesignName;
@@ -81,7 +80,7 @@ public record ExhaustiveCheck(
         }
         return new RunResult(
                 tests,
-                report.lines(Colours.PLAIN),
+                report.lines(),
                 report.conclusion(),
                 report.json(),
                 last -> RunPages.of(report, Failures.link(cex), throughput).html(last));

@@ -5,6 +5,7 @@ import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.engine.CheckpointException;
 import dev.pagetwin.checker.engine.Options;
+import dev.pagetwin.checker.engine.Search;
 import dev.pagetwin.checker.engine.SearchProgress;
 import dev.pagetwin.checker.engine.SearchResult;
 import dev.pagetwin.checker.html.Throughput;
@@ -52,40 +53,35 @@ public record Explorer(Function<String, Options> options) {
     /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
     ExplorationResult explore(
             Question question, PairModelSource modelSource, Cluster cluster, Progress reporter, Throughput throughput) {
-        String name = question.preset().name();
-        Options options = Options.defaults().withObserver(progress -> {
-            throughput.at(name, progress.distinct());
-            show(name, progress, reporter);
+        return explore(question, Options.defaults(), reporter, throughput, (model, watched) -> {
+            String remote = modelSource.model().name();
+            if (!remote.equals(model.name())) {
+                throw new IllegalStateException("the workers would search " + remote + ", not " + model.name());
+            }
+            return cluster.explore(modelSource, watched.observer());
         });
-        try {
-            throughput.at(name, 0);
-            return Exploration.of(question, options, (model, watched) -> {
-                if (!modelSource.model().name().equals(model.name())) {
-                    throw new IllegalStateException(
-                            "the recipe makes " + modelSource.model().name() + ", not " + model.name());
-                }
-                return cluster.explore(modelSource, watched.observer());
-            });
-        } catch (IllegalArgumentException e) {
-            throw new BadInput("--preset " + name + ": " + e.getMessage());
-        } catch (IOException e) {
-            throw new BadInput("--preset " + name + ": cannot continue, " + Output.reason(e));
-        }
     }
 
     /** Searches locally. With several presets, each has its own checkpoint subdirectory. */
     ExplorationResult explore(Question question, boolean several, Stop stop, Progress reporter, Throughput throughput) {
+        Options local = options.apply(several ? question.preset().name() : "").withStop(stop);
+        return explore(question, local, reporter, throughput, (model, watched) -> new Search(model, watched).run());
+    }
+
+    private static ExplorationResult explore(
+            Question question,
+            Options options,
+            Progress reporter,
+            Throughput throughput,
+            Exploration.Searcher searcher) {
         String name = question.preset().name();
+        throughput.at(name, 0);
+        Options watched = options.withObserver(progress -> {
+            throughput.at(name, progress.distinct());
+            show(name, progress, reporter);
+        });
         try {
-            throughput.at(name, 0);
-            Options options = this.options
-                    .apply(several ? name : "")
-                    .withStop(stop)
-                    .withObserver(progress -> {
-                        throughput.at(name, progress.distinct());
-                        show(name, progress, reporter);
-                    });
-            return Exploration.of(question, options);
+            return Exploration.of(question, watched, searcher);
         } catch (CheckpointException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         } catch (IllegalArgumentException e) {

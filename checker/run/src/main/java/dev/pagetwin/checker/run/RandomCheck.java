@@ -10,7 +10,6 @@ import dev.pagetwin.checker.report.CheckJson;
 import dev.pagetwin.checker.report.CheckReport;
 import dev.pagetwin.checker.report.CheckReport.Diverged;
 import dev.pagetwin.checker.report.CheckText;
-import dev.pagetwin.checker.report.Colours;
 import dev.pagetwin.checker.report.LongRunText;
 import dev.pagetwin.checker.report.RecordedRun;
 import dev.pagetwin.checker.report.Replayed;
@@ -121,9 +120,9 @@ public final class RandomCheck {
         tests.addAll(report.tests());
         List<String> summary = new ArrayList<>();
         if (settings.verbose() || settings.races()) {
-            summary.addAll(CheckText.tables(report, settings.races(), Colours.PLAIN));
+            summary.addAll(CheckText.tables(report, settings.races()));
         }
-        summary.addAll(CheckText.summary(report, Colours.PLAIN));
+        summary.addAll(CheckText.summary(report));
         List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());
         return new RunResult(
                 tests,

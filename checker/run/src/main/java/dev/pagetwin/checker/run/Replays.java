@@ -139,6 +139,6 @@ final class Replays {
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(ran, ran - findings.size(), findings, bugs, null, target != null, skips);
+        return new Replayed(ran, ran - findings.size(), findings, bugs, target != null, skips);
     }
 }

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.target.RunContext;
 import dev.pagetwin.checker.target.RunResult;
 import dev.pagetwin.checker.target.TestResult;
 import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.text.Phrases;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -38,7 +39,9 @@ record Shrinking(Path path, CexFile original, RunContext context) {
         json.addProperty("before", before.steps().size());
         json.addProperty("after", shrunk.steps().size());
         json.add("counterexample", CexJson.of(shrunk));
-        String message = steps(shrunk) + note + (same ? "" : ", was " + steps(before));
+        String message = Phrases.count(shrunk.steps().size(), "step")
+                + note
+                + (same ? "" : ", was " + Phrases.count(before.steps().size(), "step"));
         return result(
                 TestResult.of(file.toString(), stopped ? Verdict.INCONCLUSIVE : Verdict.PASS, message)
                         .withCounterexample(file),
@@ -47,10 +50,5 @@ record Shrinking(Path path, CexFile original, RunContext context) {
 
     private static RunResult result(TestResult test, JsonObject json) {
         return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, null);
-    }
-
-    private static String steps(Counterexample cex) {
-        int n = cex.steps().size();
-        return n == 1 ? "1 step" : n + " steps";
     }
 }

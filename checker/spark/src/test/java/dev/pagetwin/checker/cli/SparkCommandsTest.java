@@ -73,8 +73,7 @@ class SparkCommandsTest {
         bad("--conf x: expected KEY=VALUE", explore("--conf", "x"));
         bad(
                 "--engine spark: found no --steps, expected a number of them: how far a time goes depends on the machines",
-                "hunt",
-                "--all",
+                "check",
                 "--engine",
                 "spark");
         bad(
@@ -97,32 +96,6 @@ class SparkCommandsTest {
         }
     }
 
-    @Test
-    void aHuntWritesTheSameCounterexamples() throws IOException {
-        Path here = Files.createDirectory(temp.resolve("here"));
-        Path there = Files.createDirectory(temp.resolve("there"));
-        Dev.run("hunt", "unuse-forgets-restore", "free-keeps-flag", "--seed", "1", "--steps", "50000", "--out", here);
-        for (int shards : new int[] {1, 3}) {
-            Dev.run(
-                    "hunt",
-                    "unuse-forgets-restore",
-                    "free-keeps-flag",
-                    "--seed",
-                    "1",
-                    "--steps",
-                    "50000",
-                    "--out",
-                    there,
-                    "--engine",
-                    "spark",
-                    "--shards",
-                    shards);
-            for (String bug : new String[] {"unuse-forgets-restore.cex", "free-keeps-flag.cex"}) {
-                assertThat(there.resolve(bug)).hasSameTextualContentAs(here.resolve(bug));
-                Files.delete(there.resolve(bug));
-            }
-        }
-    }
 
     @Test
     void aKernelGivesTheSameFailure() throws IOException {

@@ -133,7 +133,7 @@ class StoreInC extends Mte {
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
         byte[] tags = savedTags(slot);
         if (tags != null) {
-            NibbleTags.unpack(tags, 0, out);
+            NibbleTags.unpack(tags, out);
         }
         return tags != null;
     }

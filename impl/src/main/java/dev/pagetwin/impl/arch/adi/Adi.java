@@ -206,7 +206,7 @@ public class Adi implements ArchHooks {
         if (descriptor < 0) {
             return false;
         }
-        NibbleTags.unpack(stores[mm].get(descriptor, va), 0, tagsOut);
+        NibbleTags.unpack(stores[mm].get(descriptor, va), tagsOut);
         return true;
     }
 

@@ -145,7 +145,7 @@ public class AdiRepaired extends Adi {
     public boolean expectedFileTags(int offset, @SlotNo int slot, byte[] tagsOut) {
         byte[] packed = file.get(offset);
         if (packed != null) {
-            NibbleTags.unpack(packed, 0, tagsOut);
+            NibbleTags.unpack(packed, tagsOut);
         }
         return packed != null;
     }

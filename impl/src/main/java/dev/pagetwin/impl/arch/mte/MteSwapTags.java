@@ -183,7 +183,7 @@ public class MteSwapTags extends Mte {
         if (tags == null) {
             return false;
         }
-        NibbleTags.unpack(tags, 0, tagsOut);
+        NibbleTags.unpack(tags, tagsOut);
         return true;
     }
 

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.search.cluster;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.ServiceLoader;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -19,12 +17,11 @@ public interface ClusterProvider {
 
     /** The engine of that name, or null if it is not on the class path. */
     static @Nullable ClusterProvider named(String name) {
-        List<ClusterProvider> found = new ArrayList<>();
-        ServiceLoader.load(ClusterProvider.class).forEach(engine -> {
+        for (ClusterProvider engine : ServiceLoader.load(ClusterProvider.class)) {
             if (engine.name().equals(name)) {
-                found.add(engine);
+                return engine;
             }
-        });
-        return found.isEmpty() ? null : found.get(0);
+        }
+        return null;
     }
 }

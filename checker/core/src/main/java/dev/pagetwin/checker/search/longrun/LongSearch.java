@@ -184,7 +184,7 @@ public final class LongSearch {
         long seed = nanos == 0 ? run.seed() : run.seed() + turn.index;
         Predicate<RandomSearch.Found> only = wanted;
         return only == null
-                ? turn.search.findClearest(seed, limit, Progress.NONE, STEPS_PER_TURN)
+                ? turn.search.findClearest(seed, limit, STEPS_PER_TURN)
                 : turn.search.run(seed, limit, Progress.NONE, only);
     }
 

@@ -46,7 +46,7 @@ final class CoderFactory {
             return new Coders.Constant(false);
         }
         if (nullable && ids >= 0 && IdKinds.all(ids, bounds).isEmpty()) {
-            return new Coders.Absent();
+            return new Coders.Constant(null);
         }
         Coder coder = component.getType() == int.class
                 ? new Coders.Number(values(component.getName(), here))

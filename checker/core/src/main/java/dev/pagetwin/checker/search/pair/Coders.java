@@ -3,6 +3,7 @@ package dev.pagetwin.checker.search.pair;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Tags;
 import java.util.List;
+import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The basic coders from which the state encoding is composed. */
@@ -24,37 +25,17 @@ final class Coders {
     }
 
     /** A value that is the same in every state. Takes no bits. */
-    record Constant(Object value) implements Coder {
+    record Constant(@Nullable Object value) implements Coder {
         @Override
         public void put(@Nullable Object any, Bits out) {
-            if (any != value && !value.equals(any)) {
+            if (!Objects.equals(any, value)) {
                 throw new IllegalArgumentException("found " + any + ", expected " + value);
             }
         }
 
         @Override
-        public Object get(Bits in) {
-            return value;
-        }
-
-        @Override
-        public int most() {
-            return 0;
-        }
-    }
-
-    /** A value that is always null within these bounds. Takes no bits. */
-    record Absent() implements Coder {
-        @Override
-        public void put(@Nullable Object any, Bits out) {
-            if (any != null) {
-                throw new IllegalArgumentException("found " + any + ", expected nothing");
-            }
-        }
-
-        @Override
         public @Nullable Object get(Bits in) {
-            return null;
+            return value;
         }
 
         @Override

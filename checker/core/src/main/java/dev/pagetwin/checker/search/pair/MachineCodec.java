@@ -30,10 +30,6 @@ public final class MachineCodec {
     }
 
     Machine get(Bits in) {
-        Object machine = coder.get(in);
-        if (machine == null) {
-            throw new IllegalStateException("a machine is never null");
-        }
-        return (Machine) machine;
+        return (Machine) Coders.present(coder.get(in));
     }
 }

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.search.pair;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Permutations of the integers from 0. */
@@ -20,20 +21,12 @@ final class Permutations {
             return;
         }
         for (int i = 0; i < begun.length; i++) {
-            if (!contains(begun, length, i)) {
+            int next = i;
+            if (Arrays.stream(begun, 0, length).noneMatch(used -> used == next)) {
                 begun[length] = i;
                 extend(begun, length + 1, orders);
             }
         }
-    }
-
-    private static boolean contains(int[] numbers, int length, int number) {
-        for (int i = 0; i < length; i++) {
-            if (numbers[i] == number) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** The inverse permutation. */

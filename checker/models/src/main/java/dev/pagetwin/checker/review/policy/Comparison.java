@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.review.policy;
 
+import dev.pagetwin.checker.search.Progress;
 import dev.pagetwin.checker.stop.Stop;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,13 +12,9 @@ import java.util.function.Supplier;
  * @param rows ordered by workload, then by policy
  */
 public record Comparison(Size size, long seed, List<PolicyMeasurement> rows) {
-    /** Receives progress: the next run's name, the runs completed and the total. */
-    public interface Observer {
-        void at(String what, int done, int all);
-    }
 
     /** Runs all combinations in sequence, unless stopped. */
-    public static Comparison of(Size size, long seed, Observer observer, Stop stop) {
+    public static Comparison of(Size size, long seed, Progress progress, Stop stop) {
         List<PolicyMeasurement> rows = new ArrayList<>();
         int all = runs();
         for (Workload workload : Workload.values()) {
@@ -26,7 +23,7 @@ public record Comparison(Size size, long seed, List<PolicyMeasurement> rows) {
                     return new Comparison(size, seed, List.copyOf(rows));
                 }
                 Policy one = policy.get();
-                observer.at(workload.text() + " under " + one.name(), rows.size(), all);
+                progress.at(workload.text() + " under " + one.name(), rows.size(), all);
                 rows.add(new WorkloadPrograms(one, workload, size, seed).run());
             }
         }

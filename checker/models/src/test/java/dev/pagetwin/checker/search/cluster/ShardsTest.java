@@ -2,7 +2,6 @@ package dev.pagetwin.checker.search.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.design.Designs;
 import dev.pagetwin.checker.design.Mte2020Design;
 import dev.pagetwin.checker.engine.ModelSource;
@@ -10,7 +9,6 @@ import dev.pagetwin.checker.engine.ProgressListener;
 import dev.pagetwin.checker.engine.SearchResult;
 import dev.pagetwin.checker.search.Coverage;
 import dev.pagetwin.checker.search.DesignName;
-import dev.pagetwin.checker.search.Hunt;
 import dev.pagetwin.checker.search.Limit;
 import dev.pagetwin.checker.search.PresetRow;
 import dev.pagetwin.checker.search.Progress;
@@ -29,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -86,23 +83,6 @@ class ShardsTest {
 
         @Override
         public void close() {}
-    }
-
-    @Test
-    void aHuntCatchesTheSame() throws IOException {
-        for (String id : List.of("unuse-forgets-restore", "cow-reuses-shared-page", "free-keeps-flag")) {
-            SeededBug bug = DesignName.named(id);
-            for (long steps : new long[] {1, 150, 20_000}) {
-                Hunt.Detected here = new Hunt(5).bug(bug, Compare.STATE, Limit.ofSteps(steps), Progress.NONE);
-                for (int shards : new int[] {1, 3, 8}) {
-                    Hunt.Detected there =
-                            new ShardedHunt(new Copies(shards), 5).bug(bug, Compare.STATE, steps, Progress.NONE);
-                    assertThat(there)
-                            .as("%s in %s steps, %s shards", id, steps, shards)
-                            .isEqualTo(here);
-                }
-            }
-        }
     }
 
     @ParameterizedTest

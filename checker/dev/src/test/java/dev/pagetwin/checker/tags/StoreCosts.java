@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.tags;
 
-import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.report.Colours;
+import dev.pagetwin.checker.report.Table;
 import dev.pagetwin.impl.arch.mte.store.CompressedTagStore;
 import dev.pagetwin.impl.arch.mte.store.MapTagStore;
 import dev.pagetwin.impl.arch.mte.store.SavedTagStore;
@@ -11,9 +12,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 
 /** Measures the memory and time of each tag store for each tag distribution, using the same pages. */
-public final class StoreCosts {
+final class StoreCosts {
     private static final int STAGED_AT_ONCE = 64;
 
     /** A prime, so that pages are restored in a different order than they were saved. */
@@ -43,7 +45,7 @@ public final class StoreCosts {
      * @param fileBytes size of the backing file
      * @param stageNanos time to read saved tags from the file before restoring them; 0 without a file
      */
-    public record Row(
+    record Row(
             String distribution,
             String store,
             int pages,
@@ -54,24 +56,19 @@ public final class StoreCosts {
             long restoreNanos) {
 
         /** Bytes of memory per page. */
-        public double bytesAPage() {
+        double bytesPerPage() {
             return (double) bytes / pages;
         }
 
         /** Bytes of backing file per page. */
-        public double fileBytesAPage() {
+        double fileBytesPerPage() {
             return (double) fileBytes / pages;
         }
 
         /** Converts a total time to nanoseconds per page. */
-        public double aPage(long nanos) {
+        double perPage(long nanos) {
             return (double) nanos / pages;
         }
-    }
-
-    /** Receives progress updates. */
-    public interface Progress {
-        void at(String what, int done, int all);
     }
 
     private final long seed;
@@ -84,20 +81,15 @@ public final class StoreCosts {
      * @param granules granules per page
      * @param rounds repetitions of each timing
      */
-    public StoreCosts(long seed, int pages, int granules, int rounds) {
+    StoreCosts(long seed, int pages, int granules, int rounds) {
         this.seed = seed;
         this.pages = pages;
         this.granules = granules;
         this.rounds = rounds;
     }
 
-    /** How many rows there will be. */
-    public static int rows() {
-        return STORES.size() * TagDistribution.values().length;
-    }
-
-    /** Returns one row per store and distribution; fewer if stopped. */
-    public List<Row> measure(Progress progress, Stop stop) throws IOException {
+    /** Returns one row per store and distribution. */
+    List<Row> measure() throws IOException {
         List<Row> rows = new ArrayList<>();
         for (TagDistribution distribution : TagDistribution.values()) {
             byte[][] tags = new byte[pages][];
@@ -105,14 +97,28 @@ public final class StoreCosts {
                 tags[page] = distribution.page(seed, page, granules);
             }
             for (Store store : STORES) {
-                if (stop.requested()) {
-                    return rows;
-                }
-                progress.at(distribution.text() + ", " + store.name(), rows.size(), rows());
                 rows.add(row(distribution, store, tags));
             }
         }
         return rows;
+    }
+
+    /** Measures, and returns the lines of a table with figures per page. */
+    List<String> table() throws IOException {
+        Table table =
+                new Table("tags", "store", ">B/page", ">of raw", ">in file", ">ns save", ">ns stage", ">ns restore");
+        for (Row row : measure()) {
+            table.row(
+                    row.distribution(),
+                    row.store(),
+                    row.bytesPerPage(),
+                    String.format(Locale.ROOT, "%.0f%%", 200 * row.bytesPerPage() / granules),
+                    row.fileBytes() == 0 ? "-" : row.fileBytesPerPage(),
+                    Math.round(row.perPage(row.saveNanos())),
+                    row.stageNanos() == 0 ? "-" : Math.round(row.perPage(row.stageNanos())),
+                    Math.round(row.perPage(row.restoreNanos())));
+        }
+        return table.lines(Colours.PLAIN);
     }
 
     private Row row(TagDistribution distribution, Store store, byte[][] tags) throws IOException {
