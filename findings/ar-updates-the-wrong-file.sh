@@ -1,10 +1,10 @@
 #!/bin/bash
-# A thin archive (ar T) holds the paths of object files: mm/init.o and fs/init.o. The second is compiled anew, and a
-# Makefile's rule "ar rcsT $@ $?" brings it up to date.
-# One would expect the archive to hold both, as before.
-# Instead mm/init.o is gone, and fs/init.o is there twice: GNU ar compares names without their folders. Add P, as Linux
-# does. An archive that is not thin has no paths at all: delete it first, and make it anew.
-# ar 2.40, as Debian 12 has it. Needs gcc.
+# A thin archive (ar T) holds the paths mm/init.o and fs/init.o. The second is recompiled, and the Makefile rule "ar
+# rcsT $@ $?" updates the archive.
+# Expected: the archive holds both, as before.
+# Actual: mm/init.o is gone and fs/init.o appears twice: GNU ar compares names without their directories. Add P, as
+# Linux does. A regular archive has no paths at all: delete and recreate it.
+# ar 2.40 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download binutils-x86-64-linux-gnu=2.40-2 libbinutils=2.40-2

@@ -1,10 +1,10 @@
 #!/bin/bash
 # "bpftool btf dump ... format c" turns a kernel's types into a header, known as vmlinux.h.
-# One would expect that each struct lies in memory as it does in the kernel.
-# Instead an enumeration that the kernel keeps in one byte takes four, and what comes after it is elsewhere. Linux 6.12
-# has one in struct inode and in struct bio. BPF programs that relocate their accesses find them all the same; whatever
-# else includes the header reads other fields. "pahole -F btf --compile" writes it right.
-# bpftool 7.1, as Debian 12 has it with Linux 6.1.176. Needs gcc.
+# Expected: each struct has the same layout as in the kernel.
+# Actual: a one-byte enum takes four bytes, which moves the members after it. Linux 6.12 has one in struct inode and in
+# struct bio. BPF programs that relocate their accesses still work; other users of the header read the wrong fields.
+# "pahole -F btf --compile" is correct.
+# bpftool 7.1 from Debian 12 with Linux 6.1.176. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download bpftool=7.1.0+6.1.176-1 pahole=1.24-4.1

@@ -1,8 +1,7 @@
 #!/bin/bash
 # The Nullness Checker proves that map.get(key) is not null after "if (map.containsKey(key))".
-# One would expect that proof to end when the key is removed, or the map cleared.
-# Instead it holds for ever: remove the key, get it, use it. The checker is content, and the program ends in a
-# NullPointerException.
+# Expected: the proof ends when the key is removed or the map is cleared.
+# Actual: the checker accepts code that removes the key, gets it and uses the result. It throws a NullPointerException.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

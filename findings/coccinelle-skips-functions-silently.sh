@@ -1,9 +1,9 @@
 #!/bin/bash
 # A semantic patch is to replace kfree by kvfree in a kernel file. Coccinelle prints a patch and exits 0.
-# One would expect the patch to be complete, or a word about what could not be read.
-# Instead a function that Coccinelle cannot parse is left out without a word. One scoped_guard(), as kernels since 6.5
-# have it, or one "asm goto" is enough. "spatch --parse-c FILE" tells what it could not read.
-# Coccinelle 1.1.1, as Debian 12 has it.
+# Expected: a complete patch, or a warning about parse errors.
+# Actual: Coccinelle silently skips a function that it cannot parse. One scoped_guard() (Linux 6.5 and later) or one
+# "asm goto" is enough. "spatch --parse-c FILE" lists the parse errors.
+# Coccinelle 1.1.1 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download coccinelle=1.1.1.deb-2+b1 libpcre3=2:8.39-15

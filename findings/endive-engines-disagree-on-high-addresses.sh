@@ -1,8 +1,8 @@
 #!/bin/bash
-# Java hands WebAssembly an address above 2 GiB, 0xC0000000L, and from there it goes on to a host function.
-# One would expect both engines of Endive to give the host the same long.
-# Instead the interpreter hands on the long as it came, and compiled code makes an int of it: 3221225472 or -1073741824.
-# What works with one engine fails with the other. Cast to int whatever is an i32, in and out.
+# Java passes an address above 2 GiB, 0xC0000000L, to WebAssembly, which passes it to a host function.
+# Expected: both engines of Endive give the host the same long.
+# Actual: the interpreter passes 3221225472, and compiled code the sign-extended -1073741824. Cast every i32 to int, in
+# both directions.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Endive turns WebAssembly into Java byte code, for the JVM's compiler to make fast.
-# One would expect a long function to get as fast as a short one that does the same work.
-# Instead it stays slow for ever: HotSpot interprets a method of more than 8,000 bytes, however often it runs, and says
-# nothing. An optimizer that inlines makes such functions of C. -XX:-DontCompileHugeMethods lifts the limit.
+# Endive translates WebAssembly to Java bytecode, which the JIT then compiles.
+# Expected: a long function gets as fast as a short one that does the same work.
+# Actual: it stays slow: HotSpot silently interprets any method of more than 8,000 bytes. Inlining in C produces such
+# functions. -XX:-DontCompileHugeMethods lifts the limit.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

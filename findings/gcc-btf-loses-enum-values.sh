@@ -1,9 +1,9 @@
 #!/bin/bash
 # BTF describes types to the kernel and to BPF programs. GCC writes it itself with -gbtf, with no need of pahole -J.
-# One would expect an enumeration to have the names that the source gives it.
-# Instead a name whose value needs more than 32 bits is gone, with no warning, though its type has its full 8 bytes.
-# BTF had no room for such a value when GCC 12 was made; it has now, and pahole -J keeps the name.
-# GCC 12.2, pahole 1.24, as Debian 12 has them.
+# Expected: an enum has all the enumerators of its source.
+# Actual: an enumerator that needs more than 32 bits is dropped without a warning, though the type has 8 bytes. BTF
+# could not encode it when GCC 12 was released. It can now, and pahole -J keeps it.
+# GCC 12.2, pahole 1.24 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download gcc-12=12.2.0-14+deb12u1 cpp-12=12.2.0-14+deb12u1 pahole=1.24-4.1

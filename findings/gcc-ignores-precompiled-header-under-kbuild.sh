@@ -1,7 +1,7 @@
 #!/bin/bash
 # gcc 12.2.0. kbuild passes another -DKBUILD_MODNAME to each file. A header names it only in a macro that it never expands.
-# Guess: the definition cannot have affected the header, so its precompiled form is used.
-# Seen: gcc silently parses the header again. It is used if the same macro is defined after the #include.
+# Expected: the definition cannot have affected the header, so its precompiled form is used.
+# Actual: gcc silently parses the header again. It is used if the same macro is defined after the #include.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download {gcc,cpp}-12-aarch64-linux-gnu=12.2.0-14cross1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # gcc 12.2.0. Its manual says that -wrapper runs all subcommands under a program. kbuild can be given -pipe.
-# Guess: the compiler proper and the assembler both go through the wrapper, with or without -pipe.
-# Seen: with -pipe only cc1 does, and the assembler is started directly. gcc says nothing.
+# Expected: the compiler proper and the assembler both go through the wrapper, with or without -pipe.
+# Actual: with -pipe only cc1 does, and the assembler is started directly. gcc says nothing.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download {gcc,cpp}-12-aarch64-linux-gnu=12.2.0-14cross1 binutils-aarch64-linux-gnu=2.40-2

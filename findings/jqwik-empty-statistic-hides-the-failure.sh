@@ -1,7 +1,7 @@
 #!/bin/bash
 # In jqwik 1.9.3 a property may declare a coverage check before it collects its first value.
-# One would expect a property that fails in between to report its own failure.
-# Instead jqwik throws while it prints the empty statistic. The test fails with "Entries must not be empty", and the
+# Expected: a property that fails in between reports its own failure.
+# Actual: jqwik throws while it prints the empty statistic. The test fails with "Entries must not be empty", and the
 # property's message is nowhere in the output.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # jqwik keeps the sample that made a property fail in .jqwik-database, and tries it first next time.
-# One would expect it to be there until the property holds again.
-# Instead every run writes the file anew with its own failures alone. Run one other test, as one does while looking into
-# the first, and the sample and its seed are gone: a rare failure is then green.
+# Expected: the sample is kept until the property passes.
+# Actual: every run overwrites the file with its own failures. After one other test has run, the sample and its seed are
+# gone, and a property that rarely fails passes.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

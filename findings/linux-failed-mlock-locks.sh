@@ -1,7 +1,7 @@
 #!/bin/bash
 # A program locks its arena into memory. The arena ends in a guard page (PROT_NONE), and mlock fails with ENOMEM.
-# One would expect that a call that failed has locked nothing.
-# Instead all of it is locked: it counts against the limit, and madvise(MADV_DONTNEED), with which allocators give
+# Expected: a failed call locks nothing.
+# Actual: all of it is locked: it counts against the limit, and madvise(MADV_DONTNEED), with which allocators give
 # memory back, fails from now on. Call munlock after a failed mlock.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'

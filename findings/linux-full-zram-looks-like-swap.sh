@@ -1,8 +1,8 @@
 #!/bin/bash
 # zram swaps into compressed memory. It may use 1 MB here (mem_limit), and 8 MB of random bytes are to go there.
-# One would expect most of the pages to count as not swapped, since zram refuses them.
-# Instead every figure says that all 8 MB went to swap: the result of madvise, VmSwap and VmRSS, SwapFree, pswpout. Yet
-# no memory became free: the pages wait in the swap cache. Only SwapCached, zram's mm_stat and the kernel log tell.
+# Expected: most pages count as not swapped, since zram rejects them.
+# Actual: the result of madvise, VmSwap, VmRSS, SwapFree and pswpout all show 8 MB swapped out. Yet no memory is freed:
+# the pages stay in the swap cache. Only SwapCached, zram's mm_stat and the kernel log show this.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'
 #define _GNU_SOURCE

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A sparse file of 1 MB in tmpfs (/dev/shm, often /tmp) holds nothing yet. A program maps it and only reads.
-# One would expect that to cost no memory, as it costs none to read() the file or to read private memory never written.
-# Instead the file has 1 MB of real pages of zeros afterwards, for as long as it lives. A scan of a large sparse file
+# Expected: no memory is allocated, as with read() or with private memory that was never written.
+# Actual: the file has 1 MB of real pages of zeros afterwards, for as long as it lives. A scan of a large sparse file
 # fills memory and swap.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Linux 6.12.122 on arm64, /proc/PID/smaps, hugetlb pages of 64 KB.
-# Guess: a private anonymous hugetlb page of a process that has never forked counts as Private_Hugetlb.
-# Seen: once a file on ramfs has been written and deleted, such pages count as Shared_Hugetlb. Pages of 2 MB do not.
+# Expected: a private anonymous hugetlb page of a process that has never forked counts as Private_Hugetlb.
+# Actual: once a file on ramfs has been written and deleted, such pages count as Shared_Hugetlb. Pages of 2 MB do not.
 # Output: of 8 private pages, shared: 8 of 64 KB, 0 of 2 MB
 set -euo pipefail
 "$(dirname "$0")/in-linux-6.12-arm64" <<'END'

@@ -1,10 +1,9 @@
 #!/bin/bash
-# dwz makes debug information smaller: it writes once what several files have in common. Distributions run it over all
-# that they build. Now pahole is to show how a program's structs lie in memory.
-# One would expect the same as before, or a word of what it cannot read.
-# Instead there is not one struct, and the exit code is 0; asked for one by name, pahole says that there is none. Only
-# of simpler files, with two sources, it says that dwz was there. GDB's "ptype /o" reads them all.
-# pahole 1.24 and dwz 0.15, as Debian 12 has them. Needs gcc.
+# Distributions run dwz to deduplicate debug information. pahole then prints a program's struct layouts.
+# Expected: the same output as before dwz, or a warning.
+# Actual: pahole prints no struct and exits 0, and finds none by name. It mentions dwz only for simpler files, with two
+# sources. GDB's "ptype /o" reads them all.
+# pahole 1.24 and dwz 0.15 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download pahole=1.24-4.1 dwz=0.15-1

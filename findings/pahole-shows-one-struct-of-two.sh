@@ -1,9 +1,9 @@
 #!/bin/bash
-# Two drivers in one kernel each have a "struct state" of their own. "pahole -C state" shows how it lies in memory.
-# One would expect both, or a word that there are two.
-# Instead there is the first, from DWARF as from BTF: you read the offsets of another driver's struct. Without -C pahole
-# prints both. With -I it says which file a struct is from.
-# pahole 1.24, as Debian 12 has it. Needs gcc.
+# Two drivers in one kernel each define a "struct state". "pahole -C state" prints its layout.
+# Expected: both structs, or a warning that there are two.
+# Actual: only the first, from DWARF as from BTF, so the offsets may be another driver's. Without -C pahole prints both.
+# With -I it names each struct's file.
+# pahole 1.24 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download pahole=1.24-4.1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # QEMU 11.1.3, -cpu max, with hardware dirty bits. Linux turns permission indirection (FEAT_S1PIE) on where it finds it.
-# Guess: a store to a writable, clean page marks its descriptor dirty, whether or not the page was read before.
-# Seen: with permission indirection the descriptor stays clean if a load came first. Without it the guess holds.
+# Expected: a store to a writable, clean page marks its descriptor dirty, whether or not the page was read before.
+# Actual: with permission indirection the descriptor stays clean if a load came first. Without it it works as expected.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 mirror=$(apt-get indextargets --no-release-info --format '$(RELEASE) $(SITE)' | awk '$1 ~ /-updates$/ { print $2; exit }')

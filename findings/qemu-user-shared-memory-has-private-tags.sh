@@ -1,7 +1,7 @@
 #!/bin/bash
 # Two processes share memory that has arm64 memory tags (MTE), under QEMU's user mode.
-# One would expect them to share the tags, too: Linux keeps tags with the page, whoever maps it.
-# Instead each process has tags of its own after fork: what the child sets, the parent never sees.
+# Expected: they share the tags too, since Linux keeps tags with the page.
+# Actual: after fork each process has private tags. The parent never sees the child's.
 # Seen in QEMU 7.2, and the same in 10.0 and 11.1. Packages are those of Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

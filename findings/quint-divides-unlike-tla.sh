@@ -1,7 +1,7 @@
 #!/bin/bash
 # Quint is a second notation for TLA+. Its manual says that m / n is like TLA+'s m \div n, and m % n like m % n.
-# One would expect a specification to compute the same in Quint's simulator and in TLC.
-# Instead they differ below zero: -7 / 2 is -3 in Quint and -4 in TLA+, and -7 % 2 is -1 and 1. So an index that wraps
+# Expected: a specification gives the same results in Quint's simulator and in TLC.
+# Actual: they differ below zero: -7 / 2 is -3 in Quint and -4 in TLA+, and -7 % 2 is -1 and 1. So an index that wraps
 # around, (i - 1) % size, stays in range in one and leaves it in the other.
 # Quint 0.33.0, TLC 2.18. Needs Node.js, Java and Maven.
 set -euo pipefail

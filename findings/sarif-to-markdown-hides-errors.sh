@@ -1,9 +1,8 @@
 #!/bin/bash
 # A checker reports an error in SARIF, and a pull request is to show it: sarif-to-markdown makes the comment.
-# One would expect the error there.
-# Instead the comment says "Nothing here", and hasMessages is false. The tool passes over a result's own level, and over
-# the "warning" that the standard gives to one without: it wants a defaultConfiguration.level in the rule, which is
-# optional. Write that into every rule.
+# Expected: the comment shows the error.
+# Actual: it says "Nothing here", and hasMessages is false. The tool ignores a result's level and the standard's default
+# of "warning". It requires the optional defaultConfiguration.level, so set that in every rule.
 # @security-alert/sarif-to-markdown 1.11.1. Needs Node.js.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPIN finds that a model's assertion fails. You add an LTL property that holds, and ask again.
-# One would expect the assertion to fail as before.
-# Instead the answer is "errors: 0", after 1 state: the search follows the property's automaton, and where that has no
-# way on (here at once, since the property speaks of the first state only) nothing else of the model is looked at.
-# Deadlocks are not looked for at all. So look for both in a run of its own, with the verifier compiled with -DNOCLAIM.
-# SPIN 6.5.2, as Debian 12 has it. Needs gcc.
+# Expected: the assertion still fails.
+# Actual: "errors: 0", after 1 state. The search follows the property's automaton and stops where that has no
+# transition: here at once, since the property is about the first state only. Deadlocks are not checked at all. Check
+# both in a separate run, with the verifier compiled with -DNOCLAIM.
+# SPIN 6.5.2 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download spin=6.5.2+dfsg-1

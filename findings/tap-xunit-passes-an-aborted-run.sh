@@ -1,8 +1,8 @@
 #!/bin/bash
-# A kernel's tests announce three results in TAP, and the machine dies at the second. A CI reads JUnit XML, which
-# tap-xunit makes of it.
-# One would expect a failure or an error there, as TAP has the plan and "Bail out!" for this.
-# Instead the XML has the one test that passed, no failure and no error, and the exit code is 0. tap-junit 5.0.4 is no
+# A kernel test plans three results in TAP, and the machine crashes at the second. tap-xunit converts the output to
+# JUnit XML for a CI.
+# Expected: a failure or an error there, as TAP has the plan and "Bail out!" for this.
+# Actual: the XML has the one test that passed, no failure and no error, and the exit code is 0. tap-junit 5.0.4 is no
 # better after "Bail out!". Let "prove" or tap-parser judge the run, and the XML only show it.
 # tap-xunit 2.4.1. Needs Node.js.
 set -euo pipefail

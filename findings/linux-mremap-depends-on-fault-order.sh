@@ -1,9 +1,9 @@
 #!/bin/bash
 # A heap reserves three pages and makes them usable one by one (mprotect). In the end all of it is private memory,
 # readable and writable. Then it is to grow, with mremap.
-# One would expect mremap not to care in which order the pages came into use.
-# Instead it works for the order 1, 2, 3 and fails with EFAULT for 1, 3, 2: pages first written apart from each other
-# stay two areas, which /proc/self/maps shows as two lines with nothing between them, and mremap takes only one.
+# Expected: the order in which the pages were first written does not matter.
+# Actual: mremap works for the order 1, 2, 3 and fails with EFAULT for 1, 3, 2. Pages first written apart from each
+# other stay in two adjacent VMAs, as /proc/self/maps shows, and mremap takes only one.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'
 #define _GNU_SOURCE

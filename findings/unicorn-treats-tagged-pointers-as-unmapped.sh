@@ -1,10 +1,10 @@
 #!/bin/bash
 # A program for arm64 Linux keeps a tag in the top byte of a pointer, as programs with memory tags do. The processor
 # ignores that byte when it reads memory. Unicorn emulates the program.
-# One would expect it to read the memory, as under Linux or QEMU's user mode.
-# Instead that memory is "unmapped", and telling the processor to ignore the byte (TBI0 in TCR_EL1) changes nothing.
+# Expected: the read succeeds, as under Linux or QEMU's user mode.
+# Actual: that memory is "unmapped", and telling the processor to ignore the byte (TBI0 in TCR_EL1) changes nothing.
 # What helps is to map the same memory again for each tag, with mem_map_ptr.
-# Unicorn 2.0.1, as Debian 12 has it.
+# Unicorn 2.0.1 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download python3-unicorn=2.0.1.post1-1 libunicorn2=2.0.1.post1-1+b1 \

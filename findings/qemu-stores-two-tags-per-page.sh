@@ -1,9 +1,9 @@
 #!/bin/bash
 # QEMU 7.2 runs a whole arm64 machine with memory tags (-machine virt,mte=on). Every 16 bytes have a tag of their own.
-# One would expect that to set the tag of bytes 32 to 47 of a page leaves the tag of bytes 0 to 15 alone.
-# Instead it changes it, too: the page has two tags, one for all even granules and one for all odd ones. A kernel boots
-# and a test that gives each page one tag passes, but allocators fault and what one learns of tags is wrong.
-# QEMU 7.2, as Debian 12 has it. 10.0, from its backports, is right; so is the user mode of 7.2.
+# Expected: setting the tag of bytes 32 to 47 of a page does not change the tag of bytes 0 to 15.
+# Actual: it does: a page has one tag for all even granules and one for all odd ones. A kernel boots and a test with one
+# tag per page passes, but allocators get tag check faults.
+# QEMU 7.2 from Debian 12. 10.0, from its backports, is right; so is the user mode of 7.2.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 version=1:7.2+dfsg-7+deb12u18+b3

@@ -1,16 +1,16 @@
 #!/bin/bash
-# A checker finds one fault in Linux 6.1, and another in 6.12. Each report, in SARIF, says in its automationDetails of
-# which kernel it speaks. "sarif-multitool merge" makes one file of both.
-# One would expect a file with two runs, as the format has room for any number.
-# Instead there is one run, with the details of one kernel, now this, now that, over the faults of both. All runs of one
-# version of a tool are joined like that. To keep them apart, append the "runs" of one file to the other's.
+# A checker finds one bug in Linux 6.1 and another in 6.12. Each SARIF report names its kernel in automationDetails.
+# "sarif-multitool merge" combines them.
+# Expected: a file with two runs.
+# Actual: one run with both bugs, and the details of either kernel. All runs of one tool version are merged like this.
+# To keep them apart, concatenate the "runs" arrays.
 # @microsoft/sarif-multitool 5.7.0. Needs Node.js.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 npm install --silent --no-audit --no-fund --prefix . @microsoft/sarif-multitool@5.7.0
 export DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1
 
-report() {      # kernel, fault
+report() {      # kernel, bug
     node -p 'const [id, text] = process.argv.slice(1);
         JSON.stringify({ version: "2.1.0", runs: [{ tool: { driver: { name: "checker" } }, automationDetails: { id },
             results: [{ ruleId: "tags", message: { text } }] }] })' "$@"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # A record on one line, with a method: record Span(int from, int to) { int length() { return to - from; } }.
-# One would expect PIT to mutate that method as it does when the record takes three lines.
-# Instead there is no mutant: PIT leaves out what javac adds to a record, and knows that by its line. The report
-# says that all mutants were killed, of code that no test looks at.
+# Expected: PIT mutates that method, as it does when the record takes three lines.
+# Actual: there is no mutant: PIT skips a record's generated methods, and recognises them by their line. It reports all
+# mutants as killed, though the code is untested.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

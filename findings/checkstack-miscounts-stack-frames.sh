@@ -1,10 +1,10 @@
 #!/bin/bash
-# "make checkstack" lists the functions of a kernel that take most of its small stack. It reads the machine code.
-# One would expect the sizes that gcc knows (-fstack-usage), or nearly so.
-# Instead on x86-64 a function counts once more for each of its returns, where the stack pointer goes back: one of 400
-# bytes with three ways out stands above one of 700 bytes. And on arm64 frames of 4 KB and more, the worst there are,
-# are not in the list: gcc takes their size from a register. Trust -fstack-usage and -Wframe-larger-than.
-# checkstack.pl of Linux 6.1.176, gcc 12.2, as Debian 12 has them. Needs gcc.
+# "make checkstack" reads a kernel's machine code and lists the functions with the largest stack frames.
+# Expected: about the sizes that gcc reports with -fstack-usage.
+# Actual: on x86-64 a frame is counted again for each epilogue, so 400 bytes with three returns rank above 700 bytes. On
+# arm64, frames of 4 KB and more are missing, because gcc takes their size from a register. Use -fstack-usage and
+# -Wframe-larger-than.
+# checkstack.pl of Linux 6.1.176, gcc 12.2 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download linux-kbuild-6.1=6.1.176-1 binutils-aarch64-linux-gnu=2.40-2 \

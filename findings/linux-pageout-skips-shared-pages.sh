@@ -1,8 +1,8 @@
 #!/bin/bash
 # A test of swapping asks Linux to page out memory: madvise(MADV_PAGEOUT). The process has a child.
-# One would expect the pages to go to swap, or an error.
-# Instead the call returns 0 and every page stays: it passes over pages that two processes map, and after fork all are.
-# What the test then shows of swapping with fork is nothing. Look at VmSwap, or use the memory.reclaim of a cgroup.
+# Expected: the pages are swapped out, or the call fails.
+# Actual: it returns 0 and skips every page that two processes map, which after fork is all of them. The test then does
+# not exercise swap. Check VmSwap, or use a cgroup's memory.reclaim.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'
 #define _GNU_SOURCE

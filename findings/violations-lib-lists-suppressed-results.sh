@@ -1,10 +1,9 @@
 #!/bin/bash
-# A checker's SARIF report has four results: a fault, one that a person has accepted (suppressions), one that is gone
-# since the last run (baselineState "absent"), and a check that passed (kind "pass"). violations-lib reads it, as in
-# Jenkins.
-# One would expect one violation.
-# Instead there are four, three of them errors: it passes over all of these marks. Leave such results out of a report
-# that others read.
+# A SARIF report has four results: a bug, a suppressed one (suppressions), a fixed one (baselineState "absent") and a
+# passed check (kind "pass"). violations-lib reads it, as in Jenkins.
+# Expected: one violation.
+# Actual: four violations, three of them errors: it ignores all these properties. Omit such results from a report that
+# other tools read.
 # violations-lib 1.157.3. Needs Java and Maven.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
@@ -16,7 +15,7 @@ result() {
 }
 cat > report.sarif <<END
 { "version": "2.1.0", "runs": [{ "tool": { "driver": { "name": "checker" } }, "results": [
-    $(result fault '"level": "error"' 1),
+    $(result bug '"level": "error"' 1),
     $(result accepted '"level": "error", "suppressions": [{ "kind": "external", "status": "accepted" }]' 2),
     $(result gone '"level": "error", "baselineState": "absent"' 3),
     $(result passed '"level": "none", "kind": "pass"' 4)] }] }
@@ -36,8 +35,8 @@ class Read {
 }
 END
 java -cp violations-lib-1.157.3.jar Read.java | tee out.txt
-# ERROR fault
+# ERROR bug
 # ERROR accepted
 # ERROR gone
 # INFO passed
-test "$(sort out.txt | xargs)" = 'ERROR accepted ERROR fault ERROR gone INFO passed'
+test "$(sort out.txt | xargs)" = 'ERROR accepted ERROR bug ERROR gone INFO passed'

@@ -1,9 +1,9 @@
 #!/bin/bash
 # Capstone disassembles an arm64 function that sets a memory tag (MTE): nop, stg, nop, ret.
-# One would expect four instructions, or an error at the one that it does not know.
-# Instead the list ends before stg with no error, as if the function were one instruction long. It does the same at the
+# Expected: four instructions, or an error at the one that it does not know.
+# Actual: the list ends before stg with no error, as if the function were one instruction long. It does the same at the
 # atomic instructions of Armv8.1 (casal), so with most of an arm64 kernel. Ask for skipdata, and look for ".byte".
-# Capstone 4.0.2, as Debian 12 has it.
+# Capstone 4.0.2 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download python3-capstone=4.0.2-5 libcapstone4=4.0.2-5

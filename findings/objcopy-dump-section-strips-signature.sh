@@ -1,11 +1,10 @@
 #!/bin/bash
-# A kernel module is signed, as Secure Boot asks for. "objcopy --dump-section .modinfo=FILE disk.ko" is to show what the
-# module says of itself.
-# One would expect that to read the module, as its manual has "dumps the contents" and nothing else.
-# Instead objcopy writes the module anew, too, and without its signature, which stands behind the end of the ELF file.
-# It exits 0 and says nothing, and a kernel that wants signatures refuses the module. Whatever else is appended to an
-# ELF file is lost in the same way. Name a second file: then that one is written, and the module stays as it is.
-# objcopy 2.40, as Debian 12 has it. Needs gcc.
+# A kernel module is signed for Secure Boot. "objcopy --dump-section .modinfo=FILE disk.ko" extracts its metadata.
+# Expected: the module is only read, since the manual says only "dumps the contents".
+# Actual: objcopy silently rewrites the module without its signature, which follows the ELF data, and exits 0. A kernel
+# that requires signatures rejects it. Any other appended data is lost too. Name an output file to keep the module
+# intact.
+# objcopy 2.40 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download binutils-x86-64-linux-gnu=2.40-2 libbinutils=2.40-2 \

@@ -1,11 +1,11 @@
 #!/bin/bash
-# Linux refuses a module that was built for other structs: with MODVERSIONS, each exported function has a checksum over
-# the types that it uses, which genksyms takes from the source. Here a struct becomes packed, which moves its members.
-# One would expect another checksum.
-# Instead it is the same if the attribute stands behind the struct, as most kernel code has it, and a module reads the
-# wrong bytes. If it stands before the name, the struct counts as unknown: it may change in any way. Linux 7.3 can take
-# the checksums from debug information instead (GENDWARFKSYMS).
-# genksyms of Linux 6.1.176, as Debian 12 has it.
+# With MODVERSIONS, genksyms computes a checksum over the types of each exported function, and Linux rejects a module
+# whose checksums differ. Here a struct becomes packed, which moves its members.
+# Expected: a different checksum.
+# Actual: it is unchanged if the attribute follows the struct, as in most kernel code, so a module reads the wrong
+# bytes. If the attribute precedes the name, the struct counts as unknown and may change in any way. Linux 7.3 can
+# compute the checksums from debug information (GENDWARFKSYMS).
+# genksyms of Linux 6.1.176 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download linux-kbuild-6.1=6.1.176-1

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A program moves a page and keeps the old place mapped: mremap with MREMAP_MAYMOVE | MREMAP_DONTUNMAP. In the manual
-# only MREMAP_FIXED has a fifth argument, new_address, so the program gives four.
-# One would expect mremap to find a place.
-# Instead it may fail with EINVAL: Linux looks at the fifth argument here, too, and finds what the last call has left in
-# that register. After an anonymous mmap this is -1, the file of that call. Give NULL as the fifth argument.
+# A program calls mremap with MREMAP_MAYMOVE and MREMAP_DONTUNMAP. The man page gives the fifth argument, new_address,
+# only for MREMAP_FIXED, so the program passes four.
+# Expected: mremap picks an address.
+# Actual: it may fail with EINVAL: Linux reads the fifth argument here too, and gets a stale register value. After an
+# anonymous mmap that is its file descriptor, -1. Pass NULL as the fifth argument.
 set -euo pipefail
 out=$("$(dirname "$0")/in-linux-6.1" <<'END'
 #define _GNU_SOURCE

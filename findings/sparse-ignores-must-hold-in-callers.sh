@@ -1,10 +1,9 @@
 #!/bin/bash
-# A function of the kernel is marked __must_hold(lock). Sparse knows the mark, and warns when lock and unlock differ.
-# One would expect a warning at a caller that does not hold the lock.
-# Instead there is none. Sparse only checks that the marked function ends as it began. Nor does it mind which lock: one
-# taken and another released is fine, as it only counts. lockdep_assert_held() checks it when the kernel runs, and Linux
-# 7.3 leaves it to Clang.
-# sparse 0.6.4, as Debian 12 has it.
+# A kernel function is annotated __must_hold(lock). Sparse knows the annotation, and warns about unbalanced locking.
+# Expected: a warning at a caller that does not hold the lock.
+# Actual: no warning. Sparse only checks that the annotated function is balanced. It only counts, so taking one lock and
+# releasing another passes too. lockdep_assert_held() checks at run time, and Linux 7.3 uses Clang for this.
+# sparse 0.6.4 from Debian 12.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download sparse=0.6.4-3

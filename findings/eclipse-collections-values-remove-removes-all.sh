@@ -1,7 +1,7 @@
 #!/bin/bash
-# map.values().remove(v) of java.util takes out one entry with that value.
-# One would expect the same of a primitive map of Eclipse Collections, whose values() is a view, too.
-# Instead every entry with that value is gone. UnifiedMap, of the same library, takes out one.
+# In java.util, map.values().remove(v) removes one entry with that value.
+# Expected: the same of a primitive map of Eclipse Collections, whose values() is a view, too.
+# Actual: it removes every entry with that value. UnifiedMap, of the same library, removes one.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 cat > pom.xml <<END

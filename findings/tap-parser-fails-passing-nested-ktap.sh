@@ -1,8 +1,8 @@
 #!/bin/bash
-# A kernel's test run in KTAP: a suite in a suite, two spaces further in for each level, and every test passed.
-# One would expect a TAP reader either to understand the inner results or to pass over them.
-# Instead npm's tap-parser passes over the first level and takes the second for a subtest of its own kind, since TAP 14
-# puts those four spaces in. There the plans do not add up: "ok" is false, with no test failed.
+# A KTAP run has nested suites, indented by two spaces per level. Every test passes.
+# Expected: a TAP parser either understands the nested results or ignores them.
+# Actual: npm's tap-parser ignores the first level and parses the second as a TAP 14 subtest, which is indented by four
+# spaces. The plans then do not match: "ok" is false, though no test failed.
 # tap-parser 18.3.4.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

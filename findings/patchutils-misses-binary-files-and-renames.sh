@@ -1,11 +1,11 @@
 #!/bin/bash
 # A patch changes a line of a driver, brings new firmware for it, and renames a second driver. lsdiff tells which files
 # a patch touches, filterdiff takes some out, and interdiff shows what is new in the next version of the patch.
-# One would expect each to see all three files, or to say what it cannot read.
-# Instead they only know files with changed lines of text. lsdiff lists one file. "filterdiff -x" leaves the firmware
+# Expected: each tool sees all three files, or prints a warning.
+# Actual: they only know files with changed lines of text. lsdiff lists one file. "filterdiff -x" leaves the firmware
 # in, and "filterdiff -i" never finds it. If the next version has other firmware, interdiff shows no difference. To list
 # the files, use "git apply --numstat"; to compare two versions, apply each to a branch of its own.
-# patchutils 0.4.2, as Debian 12 has it. Needs git.
+# patchutils 0.4.2 from Debian 12. Needs git.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download patchutils=0.4.2-1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A static table, filled by a method when the class is loaded, and a test that checks the table's values.
-# One would expect the test to kill every mutant of that method.
-# Instead all of them survive: PIT puts a mutant into a class that is loaded already, and the table stays as it was.
+# Expected: the test kills every mutant of that method.
+# Actual: all of them survive: PIT puts a mutant into a class that is loaded already, and the table stays as it was.
 # Make the method private, and PIT leaves it out of the count.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Kconfiglib reads and writes kernel configurations from Python. Debian 12 ships it, and a kernel 6.1.
-# One would expect the one to read the other.
-# Instead it stops at the keyword "modules", which every kernel since 5.13 has in its Kconfig ("option modules" before).
-# Forks have mended it; the released package, the same on PyPI, has not. Or ask the scripts/kconfig/conf of the kernel.
+# Expected: it parses that kernel's Kconfig files.
+# Actual: it stops at the keyword "modules", which replaced "option modules" in 5.13. Forks have fixed this; the release
+# in Debian and on PyPI has not. The kernel's scripts/kconfig/conf is an alternative.
 # Kconfiglib 14.1.0.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A program wants memory at a certain address, but not if something is there already: mmap with MAP_FIXED_NOREPLACE.
-# One would expect EEXIST if the place is taken, under Valgrind as without.
-# Instead mmap succeeds there, and the memory is elsewhere: Valgrind does not know the flag, and treats the address as a
-# wish. QEMU's user mode 7.2 does so, too. Look at the address that comes back.
-# Valgrind 3.19, as Debian 12 has it. Needs gcc.
+# A program calls mmap with MAP_FIXED_NOREPLACE at an address that is already mapped.
+# Expected: EEXIST, with or without Valgrind.
+# Actual: mmap succeeds at another address: Valgrind does not know the flag and treats the address as a hint. So does
+# the user mode of QEMU 7.2. Check the returned address.
+# Valgrind 3.19 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download valgrind=1:3.19.0-1

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A program gives shared memory back with madvise(MADV_REMOVE), and relies on the zeros that are there afterwards. It
-# also tries the advice of a newer kernel, and has another way if that is refused. You run it under QEMU's user mode.
-# One would expect zeros, and EINVAL for an advice that does not exist.
-# Instead both calls return 0, and nothing has happened: the old data is there. MADV_DONTNEED does work.
-# QEMU 7.2, as Debian 12 has it. Needs gcc.
+# Under QEMU's user mode, a program frees shared memory with madvise(MADV_REMOVE) and relies on reading zeros. It also
+# probes for the advice of a newer kernel, and falls back if that is rejected.
+# Expected: zeros, and EINVAL for an advice that does not exist.
+# Actual: both calls return 0, and nothing has happened: the old data is there. MADV_DONTNEED does work.
+# QEMU 7.2 from Debian 12. Needs gcc.
 set -euo pipefail
 dir=$(mktemp -d); trap 'rm -rf "$dir"' EXIT; cd "$dir"
 apt-get -qq -o APT::Sandbox::User=root download qemu-user-static=1:7.2+dfsg-7+deb12u18+b3
