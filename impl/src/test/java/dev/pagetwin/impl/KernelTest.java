@@ -123,7 +123,7 @@ class KernelTest {
     }
 
     @Test
-    void stepsAtRandomComeThroughEveryStateOfTagStorage() {
+    void randomStepsReachEveryStateOfTagStorage() {
         Set<String> seen = new TreeSet<>();
         for (int seed = 0; seed < 20; seed++) {
             Kernel k = new Kernel(STORAGE, new Tuning(true, true), new MteSwapTags());

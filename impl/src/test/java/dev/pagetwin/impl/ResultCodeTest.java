@@ -17,7 +17,7 @@ class ResultCodeTest {
     }
 
     @Test
-    void valuesComeBack() {
+    void valuesRoundTrip() {
         for (int value = 0; value < 16; value++) {
             long outcome = ResultCode.value(value);
             assertThat(ResultCode.isValue(outcome)).isTrue();
@@ -28,7 +28,7 @@ class ResultCodeTest {
     }
 
     @Test
-    void refusalsComeBack() {
+    void rejectionsRoundTrip() {
         for (Rejection refusal : Rejection.values()) {
             assertThat(ResultCode.isRejected(ResultCode.rejected(refusal))).isTrue();
             assertThat(ResultCode.rejection(ResultCode.rejected(refusal))).isEqualTo(refusal);
@@ -37,7 +37,7 @@ class ResultCodeTest {
     }
 
     @Test
-    void errorsComeBack() {
+    void errorsRoundTrip() {
         for (Errno errno : Errno.values()) {
             assertThat(ResultCode.isFailed(ResultCode.failed(errno))).isTrue();
             assertThat(ResultCode.errno(ResultCode.failed(errno))).isEqualTo(errno);
@@ -46,7 +46,7 @@ class ResultCodeTest {
     }
 
     @Test
-    void askingForWhatWasNotAnsweredIsAnError() {
+    void readingTheWrongKindOfResultThrows() {
         assertThatThrownBy(() -> ResultCode.value(ResultCode.failed(Errno.EINTR)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("failed EINTR");

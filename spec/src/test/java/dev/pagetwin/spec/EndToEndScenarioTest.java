@@ -241,7 +241,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void tagsSurviveAReadPastTheSwapCache() {
+    void tagsSurviveASwapCacheBypass() {
         Scenario claimed =
                 owner(DIRECT).swapOut(A, V0, S0).then(new SwapIn.Lookup(A, V0)).then(new SwapIn.Read(A, P1, true));
 
@@ -318,7 +318,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void protMteAskedForLaterGivesZeroTags() {
+    void addingProtMteGivesZeroTags() {
         Scenario plain = Scenario.boot().untagged(A, V0, P0).store(A, V0, 5);
 
         plain.protect(A, V0, Prot.RW, true).reads(A, V0, 5).readsTag(A, V0, 0);
@@ -348,7 +348,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void theSecondToAskForTagsDoesNotClearTheFirstOnesTags() {
+    void aSecondProtMteDoesNotClearTheTags() {
         Scenario first = Scenario.boot()
                 .untagged(A, V0, P0)
                 .fork(A, B)
@@ -375,7 +375,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void aClosedPageKeepsItsTagsUntilItIsOpenedAgain() {
+    void aProtNonePageKeepsItsTags() {
         Scenario closed = owner(SYNC).protect(A, V0, Prot.NONE, false);
 
         closed.protect(A, V0, Prot.RO, false).readsTag(A, V0, OLD);
@@ -386,7 +386,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void aPageTaggedWhileClosedIsClearedWhenOpened() {
+    void aPageTaggedUnderProtNoneIsClearedWhenMadeAccessible() {
         Scenario.boot()
                 .untagged(A, V0, P0)
                 .protect(A, V0, Prot.NONE, true)
@@ -398,7 +398,7 @@ class EndToEndScenarioTest {
     // ---- slots and pages come back
 
     @Test
-    void munmapOfASwappedPageFreesItsSlotByWayOfTheReturnCache() {
+    void munmapOfASwappedPageFreesItsSlotThroughTheSlotCache() {
         owner(SYNC)
                 .swapOut(A, V0, S0)
                 .then(new Munmap(A, V0, 1))
@@ -410,7 +410,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void munmapOfASwappedPageFreesItsSlotAtOnceWithoutAReturnCache() {
+    void munmapOfASwappedPageFreesItsSlotAtOnceWithoutASlotCache() {
         owner(DIRECT)
                 .swapOut(A, V0, S0)
                 .then(new Munmap(A, V0, 1))
@@ -419,7 +419,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void exitFreesWhatIsSwappedAndWhatIsNot() {
+    void exitFreesSwappedAndResidentPages() {
         Scenario two = owner(DIRECT)
                 .swapOut(A, V0, S1)
                 .fork(A, B)
@@ -553,7 +553,7 @@ class EndToEndScenarioTest {
     }
 
     @Test
-    void reclaimLetsGoOfAPageThatAFaultHolds() {
+    void reclaimPutsBackAPageThatAFaultHolds() {
         owner(SYNC)
                 .addToSwap(P0, S0)
                 .unmap(A, V0)

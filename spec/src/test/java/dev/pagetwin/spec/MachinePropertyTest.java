@@ -54,11 +54,11 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import org.junit.jupiter.api.Test;
 
-/** What holds on every walk, in every preset. A walk is its preset and its seed, so there is nothing to shrink. */
+/** What holds on every random run, in every preset. A run is a preset and a seed, so there is nothing to shrink. */
 class MachinePropertyTest {
     private static final int STEPS = 120;
 
-    /** A walk that has not begun. */
+    /** A random run that has not begun. */
     @Provide
     Arbitrary<Walk> walks() {
         return walks(Presets.ALL);
@@ -275,7 +275,7 @@ class MachinePropertyTest {
     }
 
     @Property(seed = "11", tries = 400, shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void swapoffComesToAnEndUnlessFramesRunOut(@ForAll("walks") Walk walk) {
+    void swapoffFinishesUnlessFramesRunOut(@ForAll("walks") Walk walk) {
         Machine end = walk.steps(1 + walk.random().nextInt(STEPS)).machine();
         Machine m = Settle.swapoff(Settle.finish(end));
         boolean full = m.bounds().pfns().stream().noneMatch(m::free);

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A random walk through a preset. The same seed is the same walk. Paging is favoured over what programs ask. */
+/** A random run in a preset, determined by its seed. It favours paging over system calls. */
 public final class Walk {
     private static final int CANDIDATES = 40;
     private static final Map<String, List<List<Op>>> ALPHABETS = new ConcurrentHashMap<>();

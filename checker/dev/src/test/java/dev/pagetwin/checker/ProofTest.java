@@ -101,7 +101,7 @@ public class ProofTest {
     private static final Pattern REJECTED = Pattern.compile("([^/\\\\]+[.]java:\\d+): warning: \\[([^]]+)]");
 
     @Test
-    void onlyWhatIsWrongOnPurposeIsRejected(@TempDir Path dir) throws IOException, InterruptedException {
+    void onlyTheSeededErrorsAreRejected(@TempDir Path dir) throws IOException, InterruptedException {
         var sources = new ArrayList<Path>();
         sources.add(Files.writeString(dir.resolve("Wrong.java"), WRONG));
         for (String directory : directories()) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class GuaranteeTest {
     @Test
-    void whoeverOverridesAMethodTakesBackWhatRestedOnIt() {
+    void anOverrideRevokesTheGuarantee() {
         assertThat(Guarantee.of(new MteSwapTags()))
                 .doesNotContain(Guarantee.SET_IDLE)
                 .hasSize(10);

@@ -30,7 +30,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everyFieldOfAPresentEntryComesBack() {
+    void everyFieldOfAPresentEntryRoundTrips() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             assertThat(PteCodec.isPresent(pte)).isTrue();
             assertThat(PteCodec.isSwap(pte)).isFalse();
@@ -44,7 +44,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everySlotComesBack() {
+    void everySlotRoundTrips() {
         for (int slot : NUMBERS) {
             for (boolean exclusive : BOTH) {
                 int type = slot % PteCodec.FIRST_RESERVED_TYPE;
@@ -109,7 +109,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everyFieldOfAMigrationEntryComesBack() {
+    void everyFieldOfAMigrationEntryRoundTrips() {
         for (int pfn : NUMBERS) {
             for (int type : MIGRATIONS) {
                 for (boolean dirty : BOTH) {
@@ -168,7 +168,7 @@ class PteCodecTest {
     }
 
     @Test
-    void anEntryThatWaitsIsClosedAndOtherwiseAsItWas() {
+    void aWaitingPteIsProtNoneAndOtherwiseUnchanged() {
         everyPresent((pte, pfn, prot, tagged, dirty) -> {
             for (boolean young : BOTH) {
                 long waits = PteCodec.waiting(young ? PteCodec.mkYoung(pte) : PteCodec.mkOld(pte));
@@ -187,7 +187,7 @@ class PteCodecTest {
     }
 
     @Test
-    void onlyAClosedPresentEntryWaits() {
+    void onlyAProtNonePresentPteWaits() {
         long waits = PteCodec.waiting(PteCodec.present(3, Prot.RW, true, true))
                 & ~PteCodec.present(3, Prot.NONE, true, true);
         assertThat(Long.bitCount(waits & ~(1L << 10)))
@@ -213,7 +213,7 @@ class PteCodecTest {
     }
 
     @Test
-    void everyAttributeOfAVmaComesBack() {
+    void everyAttributeOfAVmaRoundTrips() {
         for (Prot prot : PROTS) {
             for (boolean mte : BOTH) {
                 byte flags = VmaFlags.of(prot, mte);

@@ -21,7 +21,7 @@ class PteCountsTest {
     };
 
     @Test
-    void whoeverPassesOverEmptyBlocksFindsWhatALookAtEveryWordFinds() {
+    void skippingEmptyBlocksMatchesAFullScan() {
         PageTables tables = new PageTables(new Geometry(2, VAS, 8, 8, 1));
         Random random = new Random(3);
         for (int i = 0; i < 4_000; i++) {
@@ -54,7 +54,7 @@ class PteCountsTest {
     }
 
     @Test
-    void aWordThatNobodyCountedIsNoticed() {
+    void anUncountedPteIsDetected() {
         PageTables tables = new PageTables(new Geometry(1, 1000, 8, 8, 1));
         tables.set(0, Ids.vpn(700), ENTRIES[1]);
         assertThat(tables.miscounted()).isEmpty();

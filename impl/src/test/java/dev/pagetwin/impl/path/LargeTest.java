@@ -73,7 +73,7 @@ class LargeTest {
     }
 
     @Test
-    void aFailedSaveLeavesNoRecordBehind() {
+    void aFailedSaveLeavesNoSavedTags() {
         Kernel k = unmapped();
         assertThat(k.large.writebackFails(5, 3)).isEqualTo(ResultCode.failed(Errno.ENOMEM));
         assertThat(k.view().dirty(4)).isTrue();
@@ -84,7 +84,7 @@ class LargeTest {
     }
 
     @Test
-    void thePagesComeBackOneByOne() {
+    void thePagesAreSwappedInOneByOne() {
         Kernel k = unmapped();
         ok(k.reclaim.writeback(7, false));
         assertThat(kept(k, 0)).isFalse();
@@ -101,7 +101,7 @@ class LargeTest {
     }
 
     @Test
-    void aSplitGivesEachPageWhatIsItsOwn() {
+    void aSplitKeepsTheStateOfEachPage() {
         Kernel k = unmapped();
         ok(k.reclaim.putback(4));
         ok(k.migrate.isolate(5));

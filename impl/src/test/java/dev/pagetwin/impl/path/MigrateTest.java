@@ -69,7 +69,7 @@ class MigrateTest {
     }
 
     @Test
-    void theViewTellsHowFarItIs() {
+    void theViewShowsTheMigrationStage() {
         Kernel k = unmapped();
         KernelView view = k.view();
         assertThat(PteCodec.isMigration(view.pte(0, 0))).isTrue();

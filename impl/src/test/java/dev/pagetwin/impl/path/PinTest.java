@@ -38,7 +38,7 @@ class PinTest {
     }
 
     @Test
-    void reclaimUndoesWhatItHasDoneToAPinnedPage() {
+    void reclaimRollsBackOnAPinnedPage() {
         pinned();
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.pin.pin(0, 0, true));
@@ -52,7 +52,7 @@ class PinTest {
     }
 
     @Test
-    void migrationUndoesWhatItHasDoneToAPinnedPage() {
+    void migrationRollsBackOnAPinnedPage() {
         pinned();
         ok(k.pin.pin(0, 0, false));
         ok(k.migrate.isolate(0));

@@ -69,7 +69,7 @@ class ShmemTest {
     }
 
     @Test
-    void dataAndTagsComeBackThroughTheFile() {
+    void dataAndTagsSurviveShmemSwap() {
         for (ArchHooks design : List.of(new MteSwapTags(), new MteSaveAtUnmap(), new AdiRepaired())) {
             Kernel k = swapped(design);
             swapIn(k);
@@ -126,7 +126,7 @@ class ShmemTest {
     }
 
     @Test
-    void aPunchedHoleTakesTheRecordAlong() {
+    void aPunchedHoleFreesTheSavedTags() {
         for (ArchHooks design : List.of(new MteSwapTags(), new AdiRepaired())) {
             Kernel k = swapped(design);
             ok(k.punch.punch(0));

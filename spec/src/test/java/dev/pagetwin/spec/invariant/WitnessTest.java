@@ -727,7 +727,7 @@ class WitnessTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> theBadStateBreaksExactlyWhatIsNamed() {
+    Stream<DynamicTest> theBadStateBreaksExactlyTheNamedInvariants() {
         return witnesses().stream()
                 .map(w -> DynamicTest.dynamicTest(w.property() + ": " + w.bug(), () -> {
                     Machine bad = w.bad().apply(w.good().machine());

@@ -34,7 +34,7 @@ class AccessTest extends PathTest {
     private static final Scenario OWNER = Scenario.boot().tagged(A, V0, P0);
 
     @Test
-    void storeChangesThePageTheEntryAndWhatTheProgramStored() {
+    void storeChangesThePageThePteAndTheExpectedContent() {
         Scenario copied = OWNER.fork(A, B).then(new Cow.Copy(A, V0, P1, false)).then(new Cow.Map(A));
         Machine m = copied.store(A, V0, 9).machine();
 

@@ -72,7 +72,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void anAccessSaysNothingOfAnotherFolio() {
+    void anAccessDoesNotAffectAnotherFolio() {
         Scenario two = owner().then(new Mmap(A, V2, 2, Prot.RW, true)).then(new Large.Fault(A, V2, 1, P2));
         Scenario both = two.then(REFERENCE).then(new Age.Reference(A, V3));
         assertThat(ages(both.then(TOUCH), V0, V1, V2, V3)).containsExactly(YOUNG, UNKNOWN, OLD, OLD);
@@ -168,7 +168,7 @@ class AgeTest extends PathTest {
     }
 
     @Test
-    void anEntryThatComesBackFromMigrationIsYoung() {
+    void aPteIsYoungAfterMigration() {
         Scenario back = old().then(new Migrate.Isolate(P0))
                 .then(new Migrate.Unmap(A, V0))
                 .then(new Migrate.Remap(A, V0));

@@ -118,7 +118,7 @@ class BatchTest extends PathTest {
     }
 
     @Test
-    void aFolioThatWasLetGoVanishesWholeOrNotAtAll() {
+    void aLazyFreeFolioIsDiscardedWholeOrNotAtAll() {
         Scenario gone = freed().then(DISCARD);
         assertThat(gone.machine().free(P0)).isTrue();
         assertThat(gone.machine().mm(A).ptes().isEmpty()).isTrue();

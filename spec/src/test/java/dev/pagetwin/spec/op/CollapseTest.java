@@ -78,7 +78,7 @@ class CollapseTest extends PathTest {
     }
 
     @Test
-    void nobodyReachesTheRangeMeanwhile() {
+    void theRangeIsInaccessibleDuringCollapse() {
         Scenario begun = two().then(BEGIN);
         begun.rejects(new Store(A, V0, 1), Rejection.PTE_LOCKED)
                 .rejects(new Ldg(A, V1, 0), Rejection.PTE_LOCKED)
@@ -94,7 +94,7 @@ class CollapseTest extends PathTest {
     }
 
     @Test
-    void aPageThatSomebodyElseHoldsIsNotCollapsed() {
+    void aPageWithAnExtraReferenceIsNotCollapsed() {
         Scenario s = two();
         assertThat(s.fails(new Collapse(A, V0, 1, P2, true), Errno.EBUSY).machine())
                 .isEqualTo(s.machine());
@@ -105,7 +105,7 @@ class CollapseTest extends PathTest {
     }
 
     @Test
-    void aSharedPageStaysWithWhoeverElseMapsIt() {
+    void aSharedPageKeepsItsOtherMappings() {
         Scenario s = one().fork(A, B).then(BEGIN).then(COPY).then(INSTALL).stg(A, V0, 9);
         s.readsTag(A, V0, 9).readsTag(B, V0, 5);
     }

@@ -75,7 +75,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void reuseOfAnExclusivePageDoesNotWaitForReclaimOrTheDeviceOrWhoeverPinnedIt() {
+    void reuseOfAnExclusivePageDoesNotWaitForReclaimWritebackOrAPin() {
         BACK.then(new Reclaim.Isolate(P0)).then(REUSE);
         WRITING.then(REUSE);
         BACK.then(new Pin(A, V0, false)).then(REUSE);
@@ -102,7 +102,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void copyOfAPageWhoseTagsSomebodyClearsHasNoTags() {
+    void aCopyDuringTagInitialisationHasNoTags() {
         Scenario race = Scenario.boot()
                 .untagged(A, V0, P0)
                 .fork(A, B)
@@ -118,7 +118,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void aSoleOwnerCopiesIfSomebodyHoldsThePageForAMoment() {
+    void aSoleOwnerCopiesUnderATransientReference() {
         Machine m = LEFT_CACHED.then(COPY_BUSY).then(MAP).machine();
         assertThat(m.mm(A).presentAt(V0).page()).isEqualTo(P1);
         assertThat(m.free(P0)).isTrue();
@@ -135,7 +135,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void theSecondOwnerReusesWhatTheFirstLeft() {
+    void theRemainingOwnerReusesThePage() {
         Scenario left = SHARED.then(COPY)
                 .rejects(new Cow.Reuse(B, V0), Rejection.SHARED)
                 .then(MAP);
@@ -143,7 +143,7 @@ class CowTest extends PathTest {
     }
 
     @Test
-    void mapGivesUpIfTheEntryIsNoLongerWhatItWas() {
+    void mapFailsIfThePteChanged() {
         Scenario taken = SHARED.then(COPY).addToSwap(P0, S0).unmap(A, V0);
         Machine m = taken.fails(MAP, Errno.EAGAIN).machine();
         assertThat(m.mm(A).swap(V0)).isEqualTo(new Pte.Swap(S0, false));

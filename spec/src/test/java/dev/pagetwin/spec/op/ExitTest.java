@@ -40,7 +40,7 @@ class ExitTest extends PathTest {
     }
 
     @Test
-    void whoeverIsLeftIsTheLastWhileTheOthersAreTornDown() {
+    void theLastProcessCannotExitWhileOthersAreExiting() {
         SHARED.then(new Exit(A)).rejects(new Exit(B), Rejection.LAST_MM);
     }
 

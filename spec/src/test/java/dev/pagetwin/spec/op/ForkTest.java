@@ -72,7 +72,7 @@ class ForkTest extends PathTest {
     }
 
     @Test
-    void aClosedEntryStaysClosedInTheChild() {
+    void aProtNonePteStaysProtNoneInTheChild() {
         Machine m = OWNER.protect(A, V0, Prot.NONE, false).fork(A, B).machine();
         assertThat(m.mm(B).presentAt(V0).prot()).isEqualTo(Prot.NONE);
     }

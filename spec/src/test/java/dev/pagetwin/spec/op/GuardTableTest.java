@@ -91,20 +91,20 @@ class GuardTableTest {
         return pairs;
     }
 
-    /** Many short walks, and everywhere one operation of each kind: that meets more than long ones do. */
+    /** Many short runs that try each kind of operation in every state cover more than long ones. */
     @Test
-    void whateverAWalkIsRefusedIsDeclared() {
+    void everyRejectionInARandomRunIsDeclared() {
         Set<String> seen = new TreeSet<>();
         for (Preset preset : Presets.ALL) {
             for (long seed = 1; seed <= 16; seed++) {
-                refusedOnAWalk(preset, seed, seen);
+                rejectedInARandomRun(preset, seed, seen);
             }
         }
         assertThat(seen).hasSizeGreaterThan(500);
         assertThat(declared()).containsAll(seen);
     }
 
-    private static void refusedOnAWalk(Preset preset, long seed, Set<String> seen) {
+    private static void rejectedInARandomRun(Preset preset, long seed, Set<String> seen) {
         Walk walk = new Walk(preset, seed);
         for (int i = 0; i < 50; i++) {
             walk.step();

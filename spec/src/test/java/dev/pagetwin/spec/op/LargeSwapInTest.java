@@ -38,7 +38,7 @@ class LargeSwapInTest extends PathTest {
     }
 
     @Test
-    void aFolioComesBackWithTheTagsOfEachPage() {
+    void swapInRestoresTheTagsOfEachPage() {
         back(faulting(OUT, V1).then(READ).then(MAP)).shows(m -> m.head(P3), P2).then(new FreeSwap(P3));
         back(faulting(OUT, V1)
                         .then(BYPASS)
@@ -54,7 +54,7 @@ class LargeSwapInTest extends PathTest {
     }
 
     @Test
-    void aFolioThatNobodyMapsLeavesTheCacheAndTheFaultStartsAgain() {
+    void anUnmappedFolioLeavesTheCacheAndTheFaultRetries() {
         Scenario shared = OUT.fork(A, B).then(new Munmap(A, V1, 1)).zapAll(A).then(new Mmap(A, V1, 1, Prot.RW, true));
         Scenario again = faulting(shared, V0).then(READ).fails(MAP, Errno.EAGAIN);
         again.shows(Machine::folios, shared.machine().folios())
@@ -64,7 +64,7 @@ class LargeSwapInTest extends PathTest {
     }
 
     @Test
-    void pastTheCacheItIsTheWholeFolioOrNothing() {
+    void aSwapCacheBypassMapsTheWholeFolioOrNothing() {
         Scenario read = faulting(OUT, V0).then(BYPASS).rejects(new Readahead(S1, P0), Rejection.SLOT_CLAIMED);
         back(read.then(MAP)).shows(m -> m.mm(A).swap(V1), (Pte.Swap) null);
     }

@@ -149,7 +149,7 @@ class LargeTest extends PathTest {
     }
 
     @Test
-    void theFolioGoesOutWholeAndComesBackPageByPage() {
+    void theFolioIsSwappedOutWholeAndInPageByPage() {
         Scenario out = unmapped().write(P0).drop(P1);
         out.shows(m -> m.free(P0) && m.free(P1), true);
         Scenario back = out.swapIn(A, V1, P3).swapIn(A, V0, P1);

@@ -60,7 +60,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void whoeverHoldsItKeepsIt() {
+    void aReferencedPageIsNotDiscarded() {
         Machine m = MARKED.fails(new LazyFree.Discard(A, V0, true), Errno.EBUSY)
                 .readsTag(A, V0, 6)
                 .machine();
@@ -103,7 +103,7 @@ class LazyFreeTest extends PathTest {
     }
 
     @Test
-    void aChildInheritsWhatMayVanishAndLosesItAlone() {
+    void aChildInheritsALazyFreePageAndLosesItAlone() {
         Scenario s = MARKED.fork(A, B).then(new LazyFree.Discard(B, V0, false));
         assertThat(s.machine().mm(B).ptes().isEmpty()).isTrue();
         s.readsTag(A, V0, 6);

@@ -127,7 +127,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void aVmaClosedDuringMigrationIsRemappedClosed() {
+    void aVmaMadeProtNoneDuringMigrationIsRemappedProtNone() {
         Machine m = UNMAPPED.then(new Mprotect(A, V0, 1, Prot.NONE, false))
                 .then(REMAP)
                 .machine();
@@ -148,7 +148,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void remapWaitsWhileSomebodyClearsThePagesTags() {
+    void remapWaitsForTagInitialisation() {
         Scenario plain = PLAIN.fork(A, B).then(ISOLATE).then(UNMAP).protect(A, V0, Prot.RW, true);
         Scenario clearing = plain.then(new Mprotect(B, V0, 1, Prot.RW, true)).then(new Mprotect.ClearTags(B));
         clearing.rejects(REMAP, Rejection.TAGS_LOCKED)
@@ -202,7 +202,7 @@ class MigrateTest extends PathTest {
     }
 
     @Test
-    void aPageThatNobodyWantsAnyMoreIsFreedAtTheEnd() {
+    void anUnreferencedPageIsFreedAtTheEnd() {
         Scenario gone = UNMAPPED.then(new Munmap(A, V0, 1)).zapAll(A);
         assertThat(gone.then(FINISH).machine()).isEqualTo(Scenario.boot().machine());
         assertThat(gone.migrateTo(P0, P1).then(FINISH).machine())
@@ -295,7 +295,7 @@ class MigrateTest extends PathTest {
 
     /** What a NUMA hint does to an entry. */
     @Test
-    void aPageMovesWhileItsEntryIsClosed() {
+    void aPageMovesWhileItsPteIsProtNone() {
         Scenario closed = OWNER.protect(A, V0, Prot.NONE, true).then(ISOLATE).then(UNMAP);
         closed.migrateTo(P0, P1)
                 .then(REMAP)

@@ -58,7 +58,7 @@ class MlockTest extends PathTest {
     }
 
     @Test
-    void aPageThatWasSwappedOutComesBackLocked() {
+    void aSwappedPageIsMlockedAfterSwapIn() {
         Scenario back = OWNER.swapOut(A, V0, S0).then(LOCK).swapIn(A, V0, P1).readsTag(A, V0, 6);
         assertThat(new Reclaim.Isolate(P1).guard(back.machine())).isNull();
         Scenario isolated = back.then(new Reclaim.Isolate(P1));
@@ -67,7 +67,7 @@ class MlockTest extends PathTest {
     }
 
     @Test
-    void migrationAsksNobody() {
+    void migrationIgnoresMlock() {
         assertThat(new Migrate.Unmap(A, V0)
                         .guard(LOCKED.then(new Migrate.Isolate(P0)).machine()))
                 .isNull();

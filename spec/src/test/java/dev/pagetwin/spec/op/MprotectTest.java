@@ -37,7 +37,7 @@ class MprotectTest extends PathTest {
 
     @ParameterizedTest
     @EnumSource
-    void theEntryOfAPageThatNobodySharesIsWhatWasAskedFor(Prot before) {
+    void anExclusivePageGetsTheRequestedProtection(Prot before) {
         for (Prot asked : Prot.values()) {
             Scenario s = PLAIN.protect(A, V0, before, false).protect(A, V0, asked, false);
 
@@ -87,7 +87,7 @@ class MprotectTest extends PathTest {
     }
 
     @Test
-    void anEntryThatStaysClosedNeedsNoClearing() {
+    void aPteThatStaysProtNoneNeedsNoClearing() {
         Scenario closed = PLAIN.then(new Mprotect(A, V0, 1, Prot.NONE, true));
         Machine m = closed.rejects(CLEAR_A, Rejection.TAGS_VALID).then(ENTRY_A).machine();
 

@@ -90,7 +90,7 @@ class MremapTest extends PathTest {
     }
 
     @Test
-    void aSwapEntryMovesAsItIsAndTheTagsComeBackAtTheNewPlace() {
+    void aSwapEntryMovesUnchangedAndKeepsItsTags() {
         Scenario moved = SWAPPED.then(MOVE).then(ENTRY);
 
         assertThat(moved.machine().mm(A).swap(V1)).isEqualTo(new Pte.Swap(S0, true));

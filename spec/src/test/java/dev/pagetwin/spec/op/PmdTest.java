@@ -206,7 +206,7 @@ class PmdTest extends PathTest {
         assertThat(cached.machine().folio(P0).cached()).isFalse();
     }
 
-    // ---- let go
+    // ---- MADV_FREE
 
     @Test
     void discardsALazyFreeThpWhole() {

@@ -32,7 +32,7 @@ class PtraceTest extends PathTest {
     }
 
     @Test
-    void aTracerReadsWhatTheProgramStoredAlsoBehindAClosedEntry() {
+    void aTracerReadsThroughAProtNonePte() {
         peeks(OWNER, 6);
         peeks(OWNER.protect(A, V0, Prot.NONE, false), 6);
     }

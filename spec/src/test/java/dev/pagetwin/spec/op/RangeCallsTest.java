@@ -47,7 +47,7 @@ class RangeCallsTest extends PathTest {
     }
 
     @Test
-    void munmapOfWhatWasNeverPopulatedIsOverAtOnce() {
+    void munmapOfAnEmptyRangeFinishesAtOnce() {
         Machine m = TWO.then(new Munmap(A, V1, 1)).machine();
 
         assertThat(m.mm(A).call()).isNull();
@@ -64,7 +64,7 @@ class RangeCallsTest extends PathTest {
     }
 
     @Test
-    void dontneedOfASwappedPageForgetsWhatWasStored() {
+    void dontneedOfASwappedPageDiscardsItsContent() {
         Scenario s = TWO.stg(A, V0, 7).swapOut(A, V0, S0);
         Machine m =
                 s.then(new Madvise(A, V0, 1, Advice.DONTNEED)).then(new Zap(A)).machine();

@@ -116,7 +116,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void writebackOfWhatNobodyWantsTakesItOutOfTheSwapCacheInstead() {
+    void writebackOfAnUnusedPageRemovesItFromTheSwapCache() {
         Machine m = zappedWhileLocked().then(WRITE).machine();
         assertThat(m.free(P0)).isTrue();
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2).withState(SlotState.IN_SLOT_CACHE));
@@ -141,7 +141,7 @@ class ReclaimTest extends PathTest {
     }
 
     @Test
-    void dropPutsThePageBackIfSomebodyHoldsIt() {
+    void dropPutsAReferencedPageBack() {
         Machine busy = WRITTEN.fails(DROP_BUSY, Errno.EBUSY).machine();
         assertThat(busy.folio(P0)).isEqualTo(new Folio(0, FolioLock.NONE, null, false, false, S0));
 

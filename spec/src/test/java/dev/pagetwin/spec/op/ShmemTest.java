@@ -311,7 +311,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void ofTwoFaultsTheSecondFindsWhatTheFirstTookIn() {
+    void theSecondFaultFindsThePageOfTheFirst() {
         Scenario two = AHEAD.then(new Fork(A, B)).then(LOOKUP).then(new Shmem.Lookup(B, V0));
         Scenario one = two.then(new Shmem.SwapIn(B))
                 .then(new Shmem.Fault(B, V0, false))
@@ -361,7 +361,7 @@ class ShmemTest extends PathTest {
     }
 
     @Test
-    void aPageThatNobodyMapsMigratesToo() {
+    void anUnmappedPageMigratesToo() {
         Machine m = VMA.then(ADD)
                 .then(new Migrate.Isolate(P0))
                 .migrateTo(P0, P1)

@@ -36,7 +36,7 @@ class SplitTest extends PathTest {
     }
 
     @Test
-    void eachPageKeepsWhatIsItsOwn() {
+    void eachPageKeepsItsState() {
         Scenario s =
                 remapped(isolated().then(SPLIT)).then(new Migrate.Finish(P0)).then(new Migrate.Finish(P1));
         s.reads(A, V0, 3).readsTag(A, V0, 5).reads(A, V1, 4).readsTag(A, V1, 6);
@@ -89,7 +89,7 @@ class SplitTest extends PathTest {
     }
 
     @Test
-    void aPageThatNobodyMapsIsFreedWhenItIsUnlocked() {
+    void anUnmappedPageIsFreedAtUnlock() {
         Machine m = LargeTest.owner()
                 .then(new Munmap(A, V0, 1))
                 .zapAll(A)
@@ -102,7 +102,7 @@ class SplitTest extends PathTest {
     }
 
     @Test
-    void theZeroPageTakesThePlaceOfWhatHasNeitherDataNorTags() {
+    void theZeroPageReplacesAPageWithoutDataOrTags() {
         Scenario untagged = LargeTest.boot()
                 .then(new Mmap(A, V0, 2, Prot.RW, false))
                 .then(new Large.Fault(A, V0, 1, P0))
@@ -119,7 +119,7 @@ class SplitTest extends PathTest {
     }
 
     @Test
-    void heldBySomebodyElseItStaysWholeAndIsMappedAgain() {
+    void aReferencedFolioStaysWholeAndIsRemapped() {
         Scenario s = isolated().fails(new Split(P0, true), Errno.EAGAIN);
         Scenario back = remapped(s).then(new Migrate.Finish(P0));
         back.shows(m -> m.folio(P1), Folio.of(1).withDirty(true)).readsTag(A, V1, 6);

@@ -140,7 +140,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aBlockThatSomebodyClaimsIsNotTakenAtOnce() {
+    void aClaimedBlockIsNotTakenAtOnce() {
         Scenario s = gone(RESERVING).tagged(B, V1, P3);
         assertThat(s.machine().mm(B).presentAt(V1).waits()).isTrue();
         assertThat(s.machine().users(P10)).isEmpty();
@@ -264,14 +264,14 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aFolioThatSomebodyElseHasLockedIsTriedOnceMore() {
+    void aLockedFolioIsRetried() {
         Scenario locked =
                 RESERVING.fails(BUSY, Errno.EAGAIN).fails(BUSY, Errno.EAGAIN).then(new Migrate.Isolate(P2));
         locked.fails(BUSY, Errno.EAGAIN).shows(m -> m.mm(A).call(), null);
     }
 
     @Test
-    void aFolioThatNobodyWantsAnyMoreIsFreedWhateverBecomesOfTheClaim() {
+    void anUnreferencedFolioIsFreedHoweverTheClaimEnds() {
         Offset off = Offset.of(0);
         Scenario file = Scenario.from(Machine.boot(bounds(0).withOffsets(1)))
                 .fork(A, B)
@@ -331,7 +331,7 @@ class StorageTest extends PathTest {
     }
 
     @Test
-    void aPageInTheBlockThatSomebodyElseMovesIsLeftToHim() {
+    void aMigratingPageInTheBlockIsLeftAlone() {
         Scenario moving = INSIDE.then(new Migrate.Isolate(P10));
         assertThat(moving.fails(EVACUATE, Errno.EAGAIN).machine()).isEqualTo(moving.machine());
     }

@@ -51,7 +51,7 @@ class SwapCacheTest extends PathTest {
     }
 
     @Test
-    void freeSwapFreesAPageThatNobodyReaches() {
+    void freeSwapFreesAnUnreferencedPage() {
         Scenario left = OWNER.addToSwap(P0, S0)
                 .unmap(A, V0)
                 .then(new Munmap(A, V0, 1))
@@ -61,7 +61,7 @@ class SwapCacheTest extends PathTest {
     }
 
     @Test
-    void withoutAReturnCacheTheSlotIsFreeAtOnce() {
+    void withoutASlotCacheTheSlotIsFreeAtOnce() {
         Machine m =
                 owner(DIRECT).swapOut(A, V0, S0).swapIn(A, V0, P0).then(FREE).machine();
         assertThat(m.slot(S0)).isEqualTo(Slot.free(2));

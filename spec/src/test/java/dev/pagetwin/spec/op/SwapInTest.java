@@ -91,7 +91,7 @@ class SwapInTest extends PathTest {
     }
 
     @Test
-    void mapOfARecordlessPageInATaggedVmaClearsItsTags() {
+    void mapWithoutSavedTagsInATaggedVmaClearsTheTags() {
         Scenario s = Scenario.boot().untagged(A, V0, P0).swapOut(A, V0, S0).protect(A, V0, Prot.RW, true);
         assertThat(s.swapIn(A, V0, P1).readsTag(A, V0, 0).machine().page(P1).tagState())
                 .isEqualTo(TagState.TAGGED);
@@ -121,7 +121,7 @@ class SwapInTest extends PathTest {
         assertThat(gone.fails(MAP, Errno.EAGAIN).machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
     }
 
-    /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault reads it past the cache. */
+    /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault bypasses the swap cache. */
     private static Scenario staleClaim() {
         return OWNER.fork(A, B)
                 .then(new Cow.Copy(B, V0, P1, false))
@@ -138,7 +138,7 @@ class SwapInTest extends PathTest {
     }
 
     @Test
-    void aStaleBypassLetsGoOfTheSlotThatItClaimed() {
+    void aStaleBypassReleasesItsSlot() {
         Scenario claimed = staleClaim();
         Machine m = claimed.fails(MAP, Errno.EAGAIN).machine();
         assertThat(m.claimed(S0)).isFalse();

@@ -41,7 +41,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void swapoffDrainsTheReturnCache() {
+    void swapoffDrainsTheSlotCache() {
         Scenario inSlotCache = SWAPPED.swapIn(A, V0, P0).then(new FreeSwap(P0));
         assertThat(inSlotCache.machine().slot(S0).state()).isEqualTo(SlotState.IN_SLOT_CACHE);
 
@@ -51,7 +51,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void swapoffLeavesWhatIsInUse() {
+    void swapoffKeepsSlotsInUse() {
         assertThat(IN_SWAPOFF.machine())
                 .isEqualTo(SWAPPED.machine().withDeviceState(SwapDeviceId.FIRST, SwapDeviceState.IN_SWAPOFF));
     }
@@ -66,7 +66,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void unuseOfAClosedVmaMapsAClosedEntryWithItsTagsBack() {
+    void unuseInAProtNoneVmaRestoresTheTags() {
         Machine m = SWAPPED.protect(A, V0, Prot.NONE, false)
                 .then(new Swapoff())
                 .then(new Readahead(S0, P1))
@@ -89,7 +89,7 @@ class SwapoffTest extends PathTest {
     }
 
     @Test
-    void interruptTurnsTheDeviceOnAgainWithWhatIsLeft() {
+    void interruptEnablesTheDeviceWithItsRemainingSlots() {
         Machine m = IN_SWAPOFF.fails(INTERRUPT, Errno.EINTR).machine();
         assertThat(m).isEqualTo(SWAPPED.machine());
     }

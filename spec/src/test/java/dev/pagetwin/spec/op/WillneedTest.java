@@ -49,7 +49,7 @@ class WillneedTest extends PathTest {
         assertThat(out.then(WILLNEED).machine().cachedAt(S0)).isEqualTo(P1);
     }
 
-    /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault reads it past the cache. */
+    /** A's fault has looked at s0; swapoff took that page in; now s0 is B's, and A's fault bypasses the swap cache. */
     private static Scenario claimed() {
         return BOOT.tagged(A, V0, P0)
                 .fork(A, B)

@@ -16,7 +16,7 @@ final class LinuxReleaseTest {
 
     @ParameterizedTest
     @EnumSource
-    void aPresetHeldToAReleaseLosesWhatThatNeverDoesAndNothingElse(LinuxRelease release) {
+    void aReleaseDisablesExactlyTheOperationsThatItLacks(LinuxRelease release) {
         Preset real = Objects.requireNonNull(Presets.named("real"));
         Preset held = Objects.requireNonNull(Presets.named("real@" + release.text()));
         List<Op> taken = operations(real).stream().filter(release::takes).toList();

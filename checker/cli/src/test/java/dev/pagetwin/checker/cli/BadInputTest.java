@@ -31,7 +31,7 @@ class BadInputTest {
     }
 
     @Test
-    void timesStepsAndSeedsSayWhatTheyExpect() {
+    void badTimesStepsAndSeedsNameTheExpectedValue() {
         String time = " is not a time (expected a number and ms, s, m or h, such as 30s or 2m)";
         usage("check --for x", "Invalid value for option '--for': 'x'" + time);
         usage("check --for 0s", "Invalid value for option '--for': '0s'" + time);
@@ -45,7 +45,7 @@ class BadInputTest {
     }
 
     @Test
-    void otherOptionsSayWhatTheyExpect() {
+    void otherBadOptionsNameTheExpectedValue() {
         usage("check --for 1s --steps 1", "--for=TIME, --steps=N are mutually exclusive (specify only one)");
         usage("check --bogus", "found '--bogus', expected an option");
         usage("check extra", "found 'extra', expected an option");
@@ -197,7 +197,7 @@ class BadInputTest {
     }
 
     @Test
-    void traceIsThereForWhoAsks() {
+    void printsAStackTraceOnRequest() {
         assertThat(Ran.of("help", "nope", "--stack-trace").err()).contains("at dev.pagetwin.checker.cli.HelpCommand");
     }
 

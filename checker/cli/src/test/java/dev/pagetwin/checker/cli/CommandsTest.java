@@ -69,7 +69,7 @@ class CommandsTest {
     }
 
     @Test
-    void checkOfTheReferenceNeverDivergesAndSaysWhatItHasNotReached() {
+    void checkOfTheReferenceNeverDivergesAndReportsCoverageGaps() {
         Ran ran = Ran.of("check", "--steps", 3000, "--preset", "tiny-swap", "--counterexamples", few, "--out", temp);
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(ran.err()).isEmpty();
@@ -201,7 +201,7 @@ class CommandsTest {
     }
 
     @Test
-    void shrinkLeavesWhatIsShortest() throws IOException {
+    void shrinkKeepsAMinimalCounterexample() throws IOException {
         Ran.committed(temp, FAST.get(0));
         Path file = temp.resolve(FAST.get(0) + ".cex");
         Ran.of("shrink", file);

@@ -35,7 +35,7 @@ class InterruptTest {
     }
 
     @Test
-    void aCheckWritesWhatWasAskedFor() {
+    void aCheckWritesTheRequestedReports() {
         Path pages = directory.resolve("pages");
         Ran ran = stopped(
                 "check",
@@ -68,7 +68,7 @@ class InterruptTest {
     }
 
     @Test
-    void anExplorationNamesWhatIsLeft() {
+    void anExplorationNamesTheRemainingPresets() {
         Ran ran = stopped(
                 "explore",
                 "--preset",
@@ -82,7 +82,7 @@ class InterruptTest {
     }
 
     @Test
-    void aShrinkWritesWhatItHas() throws IOException {
+    void aShrinkWritesItsPartialResult() throws IOException {
         Path target = directory.resolve("shrunk");
         Ran ran = stopped("shrink", file, "--out", target);
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
@@ -116,7 +116,7 @@ class InterruptTest {
 
     /** In a process of its own, once it is known to search. */
     @Test
-    void aSignalIsAnsweredWithWhatWasReached() throws IOException, InterruptedException {
+    void aSignalGivesPartialResults() throws IOException, InterruptedException {
         Path saved = directory.resolve("signalled");
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(

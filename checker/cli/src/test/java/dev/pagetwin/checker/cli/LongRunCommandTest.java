@@ -32,7 +32,7 @@ class LongRunCommandTest {
     }
 
     @Test
-    void goesOnWhereItStopped() throws IOException {
+    void resumesWhereItStopped() throws IOException {
         Ran first = brief(few(), "--steps", 1_000);
         assertThat(first.out()).contains("a long run: 1,000 steps in 1 session, ");
         Ran second = brief(few(), "--steps", 500, "--json");

@@ -66,7 +66,7 @@ class MissingToolsTest {
     }
 
     @Test
-    void whatAptCanFetchIsNotListed() throws IOException {
+    void toolsThatAptCanFetchAreNotListed() throws IOException {
         install(BASE + " apt-get apt-cache apt-config dpkg dpkg-deb", "");
         assertThat(refusal("check --linux=" + temp)).endsWith("apt-get install gcc libc6-dev patch make flex bison bc");
     }

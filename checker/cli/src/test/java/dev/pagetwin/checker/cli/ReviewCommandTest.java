@@ -48,7 +48,7 @@ class ReviewCommandTest {
     private Path temp;
 
     @Test
-    void adiAsPostedFailsEveryQuestionButOfHugeEntriesAndRepairedNone() throws Exception {
+    void postedAdiFailsAllButThePmdQuestionsAndRepairedAdiNone() throws Exception {
         JsonObject json = answered("adi", temp, "--posted");
         assertThat(Ran.of("replay", temp.resolve("adi-fork.cex")).code())
                 .as("an answer outside the catalogue can be replayed")

@@ -16,7 +16,7 @@ class ReviewPoliciesTest {
     }
 
     @Test
-    void allPoliciesHoldButTheNodeAndTheTableSaysSo() {
+    void allPoliciesButNumaPass() {
         Ran ran = ran("");
         assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.PASS);
         assertThat(ran.out())

@@ -62,7 +62,7 @@ class SourceTest {
     }
 
     @Test
-    void aRecordThatIsNotErasedIsLeaked() throws Exception {
+    void savedTagsThatAreNotErasedLeak() throws Exception {
         Ran ran = check(store("forget\\(xa_erase\\(&records, swp_entry\\(type, offset\\).val\\)\\);", ""));
         assertThat(ran.code()).isEqualTo(ExitCode.FAIL);
         assertThat(ran.out()).contains("breaks NoLeakedTagStorage").doesNotContain("never called");
@@ -102,7 +102,7 @@ class SourceTest {
     }
 
     @Test
-    void aFunctionThatNobodyHasIsNamedWithItsLine() throws Exception {
+    void anUndefinedFunctionIsReportedWithItsLine() throws Exception {
         Ran ran = check(store("kfree\\(tags\\);", "kfree_later(tags);"));
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(ran.err()).contains("tagstore.c:41: calls kfree_later, which neither pagetwin's stubs");

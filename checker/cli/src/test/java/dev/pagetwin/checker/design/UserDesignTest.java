@@ -67,7 +67,7 @@ class UserDesignTest {
     }
 
     @Test
-    void toAskForMemoryWhereNothingMaySleepIsFound() throws DesignException {
+    void findsAnAllocationInAtomicContext() throws DesignException {
         assertThat(found(AskingTags.class))
                 .contains("AskingTags.java:9, in swapRestore")
                 .contains("must not sleep");

@@ -88,7 +88,7 @@ class KilledExploreLarge {
     }
 
     @Test
-    void tenKillsChangeNothingOfWhatIsReported() throws IOException, InterruptedException {
+    void tenKillsDoNotChangeTheReport() throws IOException, InterruptedException {
         JsonObject expected = ended(explore("--checkpoint", directory.resolve("undisturbed")));
         assertThat(expected.getAsJsonArray("presets")
                         .get(0)

@@ -121,7 +121,7 @@ class ExampleTest {
     }
 
     @Test
-    void itAsksForTheVersionsOfThisProject() throws IOException {
+    void usesTheVersionsOfThisProject() throws IOException {
         String own = Files.readString(ROOT.resolve("pom.xml"));
         String example = Files.readString(EXAMPLE.resolve("pom.xml"));
         assertThat(example).contains("<version>" + one(own, "<version>") + "</version>");

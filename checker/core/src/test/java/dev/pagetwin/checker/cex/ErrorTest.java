@@ -412,7 +412,7 @@ class ErrorTest {
     }
 
     @Test
-    void bytesThatAreNotUtf8AreRefusedWhereTheyStand() {
+    void invalidUtf8IsRejectedWithItsPosition() {
         byte[] bytes = Samples.TEXT.getBytes(StandardCharsets.UTF_8);
         int at = Samples.TEXT.indexOf("design   mte") + 9;
         bytes[at] = (byte) 0xff;

@@ -68,7 +68,7 @@ class FilesTest {
     }
 
     @Test
-    void aFileThatIsMissingIsAnotherMatter() {
+    void aMissingFileIsNotAParseError() {
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> Counterexamples.load(directory.resolve("no.cex")));
     }

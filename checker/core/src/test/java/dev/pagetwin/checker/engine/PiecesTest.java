@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PiecesTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aTableKnowsWhatWasPutIn(int width) {
+    void aKeyTableContainsItsInsertedKeys(int width) {
         Random random = new Random(1);
         KeyTable table = new KeyTable(width);
         Set<List<Long>> expected = new HashSet<>();

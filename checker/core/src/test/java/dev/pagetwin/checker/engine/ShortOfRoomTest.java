@@ -77,7 +77,7 @@ class ShortOfRoomTest {
     }
 
     @Test
-    void withoutAnyDiskTheRunStopsWithWhatItCovered() throws IOException {
+    void withoutDiskSpaceTheRunStopsWithPartialResults() throws IOException {
         Dials dials = new Dials(6, 8, Dials.Form.KEY_ONLY);
         SearchResult part = new Search(
                         dials, Options.defaults().withMemory(MEMORY).withDisk(0).withWork(directory))

@@ -94,7 +94,7 @@ class SlicesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 7, 40, 64})
-    void anyNumberOfSlicesComesToTheSame(int slices) throws IOException {
+    void anyNumberOfSlicesGivesTheSameResult(int slices) throws IOException {
         for (Dials.Form form : Dials.Form.values()) {
             Model model = new Dials(5, 6, form);
             assertThat(sliced(model, slices))

@@ -33,7 +33,7 @@ class StoppedTest {
 
     @ParameterizedTest
     @EnumSource(Dials.Form.class)
-    void aStoppedSearchSavesAndGoesOnToTheSameEnd(Dials.Form form) throws IOException {
+    void aStoppedSearchResumesToTheSameResult(Dials.Form form) throws IOException {
         Model model = new Dials(3, 5, form);
         SearchResult all = new Search(model, OPTIONS).run();
         for (long polls : new long[] {1, 7, 40, 100}) {
@@ -51,7 +51,7 @@ class StoppedTest {
     }
 
     @Test
-    void aStoppedSearchWithoutADirectoryTellsWhatItReached() throws IOException {
+    void aStoppedSearchWithoutADirectoryReportsPartialResults() throws IOException {
         SearchResult stopped =
                 new Search(new Dials(3, 5, Dials.Form.EXACT_WITH_PAYLOAD), OPTIONS.withStop(after(40))).run();
         assertThat(stopped.status()).isEqualTo(SearchResult.Status.INCOMPLETE);

@@ -45,7 +45,7 @@ class RaceCoverageTest {
     }
 
     @Test
-    void anOverlapThatWasTakenIsReached() {
+    void aRaceThatRanIsCovered() {
         RaceCoverage.Race unuse = new RaceCoverage.Race(inFlight("swapoff"), kind("unuse"));
         RaceCoverage races = new RaceCoverage();
         assertThat(races.neverReached()).contains(unuse);
@@ -55,7 +55,7 @@ class RaceCoverageTest {
     }
 
     @Test
-    void withNothingInFlightNothingOverlaps() {
+    void withNothingInFlightThereIsNoRace() {
         RaceCoverage races = new RaceCoverage();
         Ops.KINDS.forEach(kind -> races.count(IDLE, kind));
         assertThat(races.reached()).isZero();

@@ -15,7 +15,7 @@ class HarmTest {
     private static final int WALKS = 12;
 
     @Test
-    void whereEverythingIsAsSpecifiedNobodyLosesOrFearsAnything() {
+    void aCorrectStateHasNoHarmOrRisk() {
         for (Preset preset : Presets.ALL) {
             if (preset.family().equals("tiny")) {
                 Generator generator = new Generator(preset);

@@ -95,7 +95,7 @@ class DevCommandsTest {
     }
 
     @Test
-    void aHuntTellsOfTheBugsDone() {
+    void anInterruptedHuntReportsPartialResults() {
         Ran ran = Ran.by(DevMain.COMMANDS, true, "hunt", BUG, "--seed", "1");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(ran.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");

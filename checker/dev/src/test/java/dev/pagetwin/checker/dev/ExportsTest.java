@@ -297,7 +297,7 @@ class ExportsTest {
     }
 
     @Test
-    void shrinkTellsProgramsToo() {
+    void shrinkWritesMachineReadableResults() {
         Ran ran = Dev.run("shrink", file, "--out", temp.resolve("short"), "--json");
         JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
         assertThat(json.get("before").getAsInt()).isEqualTo(json.get("after").getAsInt());

@@ -48,7 +48,7 @@ class CommittedCounterexamplesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyFileShowsWhatTheCatalogueSays() {
+    Stream<DynamicTest> everyFileMatchesTheCatalogue() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {
                     Counterexample cex = Counterexamples.read(bug.file()).counterexample();

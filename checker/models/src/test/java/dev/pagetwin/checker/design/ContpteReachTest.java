@@ -117,7 +117,7 @@ class ContpteReachTest {
     }
 
     @Test
-    void oneOfFourLetGoByMadviseUnfoldsThem() {
+    void madviseOfOnePageOfFourUnfoldsTheBlock() {
         Op dontneed = new Madvise(A, V1, 1, Advice.DONTNEED);
         assertThat(folded("tiny-contpte-dontneed", 2, dontneed, ZAP)).containsExactly("unfold 0");
     }
@@ -152,7 +152,7 @@ class ContpteReachTest {
     }
 
     @Test
-    void reclaimUnfoldsWithTheFirstEntryAndTheLastThatComesBackFolds() {
+    void reclaimUnfoldsAtTheFirstPteAndTheLastSwapInFolds() {
         Op first = new Reclaim.Unmap(A, V0, Alloc.OK, Alloc.OK);
         Op second = new Reclaim.Unmap(A, V1, Alloc.OK, Alloc.OK);
         assertThat(folded(

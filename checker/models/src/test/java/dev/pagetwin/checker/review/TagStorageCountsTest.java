@@ -254,7 +254,7 @@ class TagStorageCountsTest {
     }
 
     @Test
-    void nobodyReleasesANeighboursBlockInBlocksOfAPowerOfTwo() {
+    void noVersionReleasesANeighboursBlockInBlocksOfAPowerOfTwo() {
         everywhere(POWERS, (block, order, first) -> {
             for (Formula way : List.of(V2, REPLY, V3)) {
                 assertThat(freedBesideANeighbour(way, block, order, first).early())

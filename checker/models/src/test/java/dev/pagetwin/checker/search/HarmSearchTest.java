@@ -37,7 +37,7 @@ class HarmSearchTest {
     /** A premature VMA or a stale PTE in these bugs has no user-visible effect, however long the run. */
     @ParameterizedTest
     @ValueSource(strings = {"allocation-ignores-priority", "ptep-get-forgets-young", "reference-clears-one"})
-    void aDifferenceThatNobodyCanFeelDoesNoHarm(String id) throws IOException, CexException {
+    void anInvisibleDifferenceDoesNoHarm(String id) throws IOException, CexException {
         assertThat(withHarm(id, 20_000).end()).isNull();
     }
 }

@@ -62,7 +62,7 @@ class CexPageTest {
     }
 
     @Test
-    void pageTellsWhatTheFileTells() throws Exception {
+    void theReportMatchesTheCounterexample() throws Exception {
         String page = Pages.page(Pages.of("mte", "unuse-forgets-restore"));
         assertThat(page)
                 .contains("<h1 dir=\"auto\">swapoff maps a page again with tag 0 instead of the saved one</h1>")
@@ -152,7 +152,7 @@ class CexPageTest {
     }
 
     @Test
-    void onlyOurOwnTextStandsUnescapedInTemplates() {
+    void onlyOurOwnTextIsUnescapedInTemplates() {
         Set<String> raw = new TreeSet<>();
         Stream.of("head", "cex", "part", "run").forEach(name -> {
             Matcher triple =

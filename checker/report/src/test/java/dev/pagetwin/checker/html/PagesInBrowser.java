@@ -183,7 +183,7 @@ class PagesInBrowser {
     }
 
     @Test
-    void scriptWritesWhatThePageAlreadySays() throws Exception {
+    void theScriptRendersTheSameAsTheTemplate() throws Exception {
         browser.size(1280, 900);
         String page = Pages.page(Pages.of("mte", "unuse-forgets-restore"));
         browser.scripts(false);

@@ -58,7 +58,7 @@ class CheckReportTest {
     }
 
     @Test
-    void asksForNothingThatItsPresetsLeaveOut() {
+    void requiresNoOperationThatItsPresetsDisable() {
         CheckReport report = report(everything("fork", "pmd.fault"), HELD);
         assertThat(report.verdict()).isEqualTo(Verdict.PASS);
     }

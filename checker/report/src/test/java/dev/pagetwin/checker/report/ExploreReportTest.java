@@ -35,7 +35,7 @@ class ExploreReportTest {
     }
 
     @Test
-    void aPresetThatLeavesInWhatNeverHappensIsIncomplete() throws IOException {
+    void anEnabledOperationThatNeverRunsIsInconclusive() throws IOException {
         ExploreReport report = report(boastful(), true, Question.ANY);
         assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
         assertThat(report.sentence())

@@ -86,7 +86,7 @@ class SparkCommandsTest {
     }
 
     @Test
-    void exploringSaysTheSameOfAnyNumberOfShards() {
+    void exploreGivesTheSameResultForAnyShardCount() {
         Ran here = Dev.run("explore", "--preset", "tiny-adi-protect", "--json");
         for (int shards : new int[] {1, 3, 64}) {
             Ran there = Dev.run(explore("--json", "--shards", shards));

@@ -67,7 +67,7 @@ class TwoWorkersTest {
     }
 
     @Test
-    void presetsBugsAndJobsComeToWhatTheyComeToHere() throws IOException {
+    void presetsBugsAndJobsGiveTheSameResultsAsLocally() throws IOException {
         try (Cluster cluster = connect(Duration.ofSeconds(1))) {
             for (PairModelSource recipe : List.of(
                     recipe("tiny-adi-mremap", null),

@@ -64,7 +64,7 @@ class SandboxTest {
     }
 
     @Test
-    void aFunctionThatNobodyHasIsATrapWhenItIsCalled() throws Exception {
+    void callingAnUndefinedFunctionTraps() throws Exception {
         Sandbox.Export export = sandbox("int export(int a)", "{", "\treturn a ? nobody() : 5;", "}")
                 .export("export");
         assertThat(export.call(0)).isEqualTo(5);

@@ -89,7 +89,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void whoTakesABlockApartKeepsWhatWasNoted() {
+    void unfoldingKeepsTheAccessFlag() {
         old();
         ok(k.age.touch(0, 1));
         ok(k.mprotect.mprotect(0, 0, 1, Prot.RO, true));
@@ -110,7 +110,7 @@ class ContpteAgeTest {
     }
 
     @Test
-    void adviceClearsTheFlagAndLeavesWhatWasWrittenInTheMiddle() {
+    void madviseClearsTheFlagAndKeepsARacingWrite() {
         old();
         ok(k.batch.free(0, 0));
         ok(k.age.touch(0, 1));

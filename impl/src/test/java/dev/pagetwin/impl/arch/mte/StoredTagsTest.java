@@ -69,7 +69,7 @@ class StoredTagsTest {
     }
 
     @Test
-    void noRestoreReadsTheFileAndNoneMissesARecord() {
+    void noRestoreReadsTheFileOrMissesSavedTags() {
         long restores = 0;
         for (int limit = 0; limit < 3; limit++) {
             Tuning tuning = TUNINGS.get(limit % 2);

@@ -127,7 +127,7 @@ class TagLifeCycleTest {
 
     @ParameterizedTest
     @MethodSource("stores")
-    void recordLivesAsLongAsTheSlot(Supplier<ArchHooks> store) {
+    void savedTagsLiveAsLongAsTheSlot(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), CACHED);
         swapOut(k, 0, 0);
         swapIn(k, 0, 1, false);
@@ -141,7 +141,7 @@ class TagLifeCycleTest {
 
     @ParameterizedTest
     @MethodSource("stores")
-    void withoutReturnCacheTheRecordGoesWithTheLastUser(Supplier<ArchHooks> store) {
+    void withoutASlotCacheTheLastUserFreesTheSavedTags(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         swapOut(k, 0, 0);
         ok(k.munmap.munmap(0, 0, 1));
@@ -152,7 +152,7 @@ class TagLifeCycleTest {
 
     @ParameterizedTest
     @MethodSource("stores")
-    void swapoffDrainsTheReturnCache(Supplier<ArchHooks> store) {
+    void swapoffDrainsTheSlotCache(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), CACHED);
         swapOut(k, 0, 0);
         swapIn(k, 0, 1, true);
@@ -164,7 +164,7 @@ class TagLifeCycleTest {
 
     @ParameterizedTest
     @MethodSource("stores")
-    void aSaveForAPageThatStayedCachedReplacesItsRecord(Supplier<ArchHooks> store) {
+    void aSaveOfACachedPageReplacesItsSavedTags(Supplier<ArchHooks> store) {
         Kernel k = tagged(store.get(), DIRECT);
         ok(k.reclaim.addToSwap(0, 0));
         ok(k.reclaim.unmap(0, 0, false, false));

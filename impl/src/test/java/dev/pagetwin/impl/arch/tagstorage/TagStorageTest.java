@@ -234,7 +234,7 @@ class TagStorageTest {
     // ---- snapshots
 
     @Test
-    void countsClaimsAndParkedTagsComeBack() {
+    void aSnapshotRestoresCountsClaimsAndParkedTags() {
         Frames frames = new Frames(PLAIN);
         TagStorage one = storage(PLAIN, Claim.ON_DEMAND, frames);
         allocate(frames, 0);
@@ -318,7 +318,7 @@ class TagStorageTest {
     // ---- policies
 
     @Test
-    void carvedOutStorageIsNeverDataAndNobodyCountsIt() {
+    void carvedOutStorageIsNeverDataAndIsNotCounted() {
         Frames frames = new Frames(PLAIN);
         TagStorage storage = storage(PLAIN, Claim.ALWAYS, frames);
         allocate(frames, 0);

@@ -47,7 +47,7 @@ class LongSearchTest {
     }
 
     @Test
-    void noNumberOfThreadsChangesWhatIsReached() throws IOException {
+    void theThreadCountDoesNotChangeCoverage() throws IOException {
         LongRun alone = begun();
         LongRun crowd = begun();
         assertThat(search(alone, 1).steps(5_000, Progress.NONE, run -> {})).isNull();
@@ -61,7 +61,7 @@ class LongSearchTest {
     }
 
     @Test
-    void aSessionGoesOnWithTheRunAfterTheLast() throws Exception {
+    void aSessionResumesAtTheNextRun() throws Exception {
         LongRun run = begun();
         search(run, 1).steps(3_000, Progress.NONE, r -> {});
         LongRun read = LongRunFile.parse(LongRunFile.text(run));
@@ -97,7 +97,7 @@ class LongSearchTest {
     }
 
     @Test
-    void aStopEndsItAndWhatWasDoneIsSaved() throws IOException {
+    void aStoppedSessionSavesItsProgress() throws IOException {
         LongRun run = begun();
         List<String> saved = new ArrayList<>();
         Stop afterSomeSteps = () -> run.coverage().steps() > 0;

@@ -196,7 +196,7 @@ class CountsTest {
     }
 
     @Test
-    void withADepthItStopsThereAndSaysSo() throws IOException {
+    void stopsAtTheDepthLimitAndReportsIt() throws IOException {
         Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
         ExplorationResult cut =
                 answer(Question.all(preset, Designs.reference(), true).within(5), Options.defaults());

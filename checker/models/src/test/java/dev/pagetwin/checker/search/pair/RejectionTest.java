@@ -61,7 +61,7 @@ class RejectionTest {
     }
 
     @Test
-    void aRejectionThatChangesWhatNobodySeesIsFound() throws IOException {
+    void findsARejectionThatChangesHiddenState() throws IOException {
         Divergence divergence = found(design(true));
         assertThat(divergence.failure()).isEqualTo(FailureClass.DIVERGENCE);
         assertThat(divergence.differences().get(0).path()).isEqualTo("internal state");

@@ -62,7 +62,7 @@ class ComparisonTest {
     }
 
     @Test
-    void whoeverKeepsTaggedPagesFromAllCmaRefusesSomeThatOthersPlace() {
+    void excludingTaggedPagesFromCmaFailsMoreAllocations() {
         assertThat(row(Workload.EVERYTHING, "cma-separate").refusedTagged())
                 .isGreaterThan(row(Workload.EVERYTHING, "cma-shared").refusedTagged());
     }

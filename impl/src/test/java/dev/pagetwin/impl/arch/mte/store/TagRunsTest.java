@@ -81,7 +81,7 @@ class TagRunsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5})
-    void everyVectorOfASmallPageComesBack(int granules) {
+    void everyVectorOfASmallPageRoundTrips(int granules) {
         Trip trip = new Trip(granules);
         for (int vector = 0; vector < 1 << 4 * granules; vector++) {
             for (int i = 0; i < trip.packed.length; i++) {
@@ -92,7 +92,7 @@ class TagRunsTest {
     }
 
     @Test
-    void everyOneOfTwoRunsComesBackAndFitsInline() {
+    void everyOneOfTwoRunsRoundTripsAndFitsInline() {
         Trip trip = new Trip(256);
         for (int border = 1; border <= 256; border++) {
             for (int tags = 0; tags < 256; tags++) {
@@ -104,7 +104,7 @@ class TagRunsTest {
     }
 
     @Test
-    void threeRunsWithBordersAnywhereComeBackAndFitInline() {
+    void threeRunsWithBordersAnywhereRoundTripAndFitInline() {
         Trip trip = new Trip(256);
         int most = 0;
         for (int[] tags : TRIPLES) {
@@ -122,7 +122,7 @@ class TagRunsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1024, 4096})
-    void twoRunsOfLargePagesComeBackAndFitInline(int granules) {
+    void twoRunsOfLargePagesRoundTripAndFitInline(int granules) {
         Trip trip = new Trip(granules);
         for (int border = 1; border < granules; border++) {
             trip.set(0, border, border & 0xf);
@@ -144,7 +144,7 @@ class TagRunsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {15, 16, 17, 31, 33, 256, 1023, 1024, 4096})
-    void randomTagsComeBack(int granules) {
+    void randomTagsRoundTrip(int granules) {
         Trip trip = new Trip(granules);
         Random random = new Random(granules);
         for (int round = 0; round < 300; round++) {
@@ -186,7 +186,7 @@ class TagRunsTest {
     }
 
     @Property(tries = 1000)
-    void runsOfAnyLengthsComeBack(@ForAll("pieces") List<Piece> pieces) {
+    void runsOfAnyLengthsRoundTrip(@ForAll("pieces") List<Piece> pieces) {
         for (int granules : new int[] {256, 1024, 4096}) {
             Trip trip = new Trip(granules);
             int granule = 0;
