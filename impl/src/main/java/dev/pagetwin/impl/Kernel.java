@@ -63,6 +63,10 @@ public final class Kernel extends KernelPaths {
         return view;
     }
 
+    public Geometry geometry() {
+        return core.geometry;
+    }
+
     /** Sets the hardware event listener; null removes it. */
     public void setListener(@Nullable HardwareListener listener) {
         core.frames.setListener(listener);

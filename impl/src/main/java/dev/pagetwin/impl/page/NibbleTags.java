@@ -16,7 +16,7 @@ public final class NibbleTags {
         packed[at] = (byte) (kept | (tag & 0xf) << shift(granule));
     }
 
-    /** Unpacks the tags at byte offset {@code base} to one byte per granule. */
+    /** Unpacks the tags to one byte per granule. */
     public static void unpack(byte[] packed, byte[] out) {
         for (int granule = 0; granule < out.length; granule++) {
             out[granule] = (byte) get(packed, 0, granule);

@@ -23,7 +23,6 @@ record Line(String file, String text, List<Piece> pieces) {
         return new CexException(file, piece.number(), column, found, expected);
     }
 
-    /** Tokenises from this offset. */
     Words words() {
         return new Words(this);
     }

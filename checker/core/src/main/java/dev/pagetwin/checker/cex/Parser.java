@@ -102,7 +102,7 @@ final class Parser {
                 why);
     }
 
-    /** Version 1 has no continuation lines, no closing separator and no text after the version. */
+    /** Reads the first line. Text after the version is a comment. */
     private void version() throws CexException {
         String expected = "'cex " + Printer.VERSION + "', as a counterexample begins";
         Words words = lines.next(expected).words();

@@ -66,7 +66,7 @@ public final class Binding {
 
     /** Calls the method with the operation's arguments, and returns its {@code ResultCode}. */
     long ask(Kernel kernel) {
-        HangDetector.begin(kernel.view().geometry().slots());
+        HangDetector.begin(kernel.geometry().slots());
         try {
             return (long) method.invokeExact(kernel, op);
         } catch (RuntimeException | Error e) {

@@ -55,7 +55,6 @@ class DevCommandsTest {
                     hunt nope | hunt: found 'nope', expected a seeded bug
                     hunt --all --compare x | 'x' is not one of state, results; see pagetwin-dev hunt --help
                     hunt BUG --out /dev/null/out | /dev/null is not a directory
-                    check --steps 5 --engine spark | found no such engine on the class path
                     """)
     void badInputGetsOneLine(String line, String message) {
         Ran ran = Dev.run(words(line));

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.twin.Design;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The registry of built-in designs, and the loader for user-supplied ones. */
+/** The registry of built-in designs. */
 public final class Designs {
     /** All built-in designs. */
     public static final List<Design> ALL = List.of(
