@@ -80,6 +80,8 @@
 
     <!-- Whether jars name what they need, and where it is on this machine. -->
     <launcher.classpath>false</launcher.classpath>
+    <!-- The launcher keeps such jars apart, since the jar plugin would take them for up to date. -->
+    <jar.directory>${project.build.directory}</jar.directory>
     <!-- The all-in-one jars, and the release archive that holds one. -->
     <shade.skip>false</shade.skip>
   </properties>
@@ -294,6 +296,7 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
           <configuration>
+            <outputDirectory>${jar.directory}</outputDirectory>
             <archive>
               <manifest>
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>

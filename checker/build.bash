@@ -48,12 +48,12 @@ make_jar() {
     mvn -B -DskipTests "$profile" package && touch -r "$1" "$jar"
     return
   fi
-  mvn -B -pl "${modules[${#modules[@]} - 1]}" -am -Dlauncher.classpath=true -Dlint=-Xlint:none \
+  mvn -B -pl "${modules[${#modules[@]} - 1]}" -am -Dlauncher.classpath=true -Djar.directory=target/launcher -Dlint=-Xlint:none \
     "$maven-resources-plugin:resources" "$maven-compiler-plugin:compile" "$maven-jar-plugin:jar" || return
   echo "[INFO] Building pagetwin jar [$parts/$parts]"
   rm -rf "$run"
   mkdir -p "$run"
-  for module in "${modules[@]}"; do jars+=("$root/$module/target/pagetwin-${module##*/}-$version.jar"); done
+  for module in "${modules[@]}"; do jars+=("$root/$module/target/launcher/pagetwin-${module##*/}-$version.jar"); done
   "$java" "${quick[@]}" -cp "$root/checker/cli/target/classes" dev.pagetwin.checker.cli.RunJar \
     "$run/new.jar" "$main" "${jars[@]}" &&
     touch -r "$1" "$run/new.jar" && mv "$run/new.jar" "$run/pagetwin.jar"
