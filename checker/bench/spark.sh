@@ -1,13 +1,12 @@
 #!/bin/bash
 # spark.sh [BOUNDS]: the peers' model in our own engine and on Spark within one process, in one run, as one table.
 #   BOUNDS: M,V,F,S,T; 3,2,3,3,3 (8,755,526 states) if not given
-#   PEERS in the environment: the directory with gen_promela.py and run_spin.sh, for a row of SPIN
 # Each row is a whole process, start-up included, with two threads. On a machine that is not quiet, CPU seconds are what
 # to compare. Build before: mvn -B -Pspark -DskipTests package
 set -u
 case "${1:-}" in
   -h | --help)
-    sed -n '2,6s/^# //p' "$0"
+    sed -n '2,5s/^# //p' "$0"
     exit 0
     ;;
 esac
@@ -51,28 +50,9 @@ on_spark() { # LABEL SHARDS
     "$peers.PeerOnSpark" "$bounds" 0 none 'local[2]' "$2"
 }
 
-spin_row() {
-  if [[ -z "${PEERS:-}" || -z "$(type -P spin)" || -z "$(type -P gcc)" ]]; then
-    echo "SPIN: not here (PEERS, and Debian packages spin and gcc)"
-    return
-  fi
-  local hash=22 line M V F S T
-  [[ "$bounds" = 3,2,3,3,3 ]] && hash=24
-  IFS=, read -r M V F S T <<< "$bounds"
-  line=$(bash "$PEERS/run_spin.sh" x "$M" "$V" "$F" "$S" "$T" 0 flat -DSAFETY "-m10000000 -w$hash" 2> "$work/err")
-  # Its wall is minutes and seconds.
-  awk -F'\t' -v OFS='\t' -v base="$base" '{
-    split($11, wall, ":")
-    print $12, sprintf("%.2f", 60 * wall[1] + wall[2]), $14, $7, $8, sprintf("%.1f", $12 / base)
-  }' <<< "$line" > "$work/row"
-  # shellcheck disable=SC2046 # one word a column
-  row "SPIN" $(cat "$work/row")
-}
-
 echo "bounds $bounds; load before: $(cut -d' ' -f1-3 /proc/loadavg)"
 row "" "CPU s" "wall" "MiB" "states" "transitions" "of ours"
 measured "local engine" java -XX:+UseSerialGC -Xmx700m -cp "$classes" "$peers.PeerMain" "$bounds" 0 none 2 340
 on_spark "Spark, 2 shards" 2
 on_spark "Spark, 4 shards" 4
-spin_row
 echo "load after: $(cut -d' ' -f1-3 /proc/loadavg)"
