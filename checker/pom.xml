@@ -12,7 +12,7 @@
   <artifactId>pagetwin-checker</artifactId>
   <packaging>pom</packaging>
   <name>pagetwin checker</name>
-  <description>Parent of the checker modules; see ARCHITECTURE.md.</description>
+  <description>Parent of the checker modules; see docs/internals.md.</description>
 
   <modules>
     <module>core</module>

@@ -53,7 +53,7 @@ class ArchitectureTest {
         }
     }
 
-    /** The diagram in ARCHITECTURE.md. Maven already rules out cycles. */
+    /** The order of checker/docs/internals.md. Maven already rules out cycles. */
     @Test
     void modulesDependOnlyOnThoseBelowThem() {
         var modules = Architectures.layeredArchitecture().consideringOnlyDependenciesInLayers();

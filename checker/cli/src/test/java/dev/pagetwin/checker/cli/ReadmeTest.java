@@ -23,7 +23,7 @@ class ReadmeTest {
     private static final Pattern COMMAND = Pattern.compile("^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)", Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\((?!http)([^)#]*)(?:#([^)]*))?\\)");
 
-    /** The commands that take a moment. */
+    /** The commands that take a moment. .ci/examples runs all. */
     private static final Set<String> SHORT = Set.of("show", "replay", "explore", "help", "list");
 
     /** The pages that git tracks or would add. Without a repository, all pages outside the build directories. */
@@ -66,7 +66,7 @@ class ReadmeTest {
         if (words.get(0).equals("cat")) {
             return Files.readString(ROOT.resolve(words.get(1)));
         }
-        if (!words.get(0).equals("checker/pagetwin")
+        if (!words.get(0).equals("pagetwin")
                 || !SHORT.contains(words.get(1))
                 || words.contains("--linux")
                 || words.contains("--kernel")) {
