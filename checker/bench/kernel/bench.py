@@ -170,6 +170,16 @@ def list_cases(args):
         print(case.name, case.expect or '-', case.tags or '-', case.about or '-', sep='\t')
 
 
+def count(args):
+    verdicts = {row['case']: row['verdict'] for row in results.read(args.results).values()}
+    table, columns = cases.load(args.table), ['FAIL', 'CHANGED', 'INCONCLUSIVE', 'PASS']
+    selections = [(selector, cases.select(table, [selector])) for selector in args.cases]
+    print('selection', 'cases', *columns, 'no verdict', sep='\t')
+    for selector, selected in selections:
+        counts = [sum(verdicts.get(case.name) == column for case in selected) for column in columns]
+        print(selector, len(selected), *counts, len(selected) - sum(counts), sep='\t')
+
+
 def print_patches(args):
     for _, series in make_patches(args):
         sys.stdout.buffer.write(''.join(series.diffs).encode('latin-1'))
@@ -210,9 +220,11 @@ def parse(words):
     patcher = command('patch', print_patches, 'Print the patches of cases.')
     runner = command('run', run, 'Run cases, and print the results as TSV. Options after -- go to pagetwin.')
     drawer = command('draw', draw, 'Draw mutants uniformly, and print them as cases for the table.')
+    counter = command('count', count, 'Count the verdicts in a file of results, for each selection of cases.')
+    counter.add_argument('results', type=Path, metavar='FILE')
     for one in patcher, runner, drawer:
         one.add_argument('tree', type=Path, metavar='TREE', help='a Linux tree; it is not modified')
-    for one in lister, patcher, runner:
+    for one in lister, patcher, runner, counter:
         one.add_argument('cases', nargs='*' if one is lister else '+', metavar='CASES',
                          help='a name, kind, expected verdict or tag, or a glob of one; A,B selects what matches both')
         one.add_argument('--table', type=Path, default=HERE / 'cases.toml', metavar='FILE', help='default: cases.toml')

@@ -5,6 +5,8 @@ import re
 
 from cases import BadInput
 
+# build_s and search_s are the CPU seconds before and after the first guest starts. peak_mib is the summed PSS from then
+# on. key is a hash of pagetwin's sources, the tree, the case and the options.
 NUMBERS = ['build_s', 'search_s', 'wall_s', 'peak_mib']
 COLUMNS = ['case', 'expected', 'verdict', 'ok', *NUMBERS, 'pagetwin', 'linux', 'options', 'key', 'reason']
 HEADER = '\t'.join(COLUMNS)
@@ -23,8 +25,14 @@ def resume(path):
     """Returns the rows by key. Creates the file if it is missing, and cuts off a row that a crash left incomplete."""
     if not path.exists() or not path.stat().st_size:
         append(path, HEADER)
-    data = path.read_bytes()
-    *lines, incomplete = data.decode(errors='replace').split('\n')
+    rows = read(path)
+    os.truncate(path, path.read_bytes().rindex(b'\n') + 1)
+    return rows
+
+
+def read(path):
+    """Returns the complete rows by key."""
+    *lines, _ = path.read_text(errors='replace').split('\n')
     if lines[:1] != [HEADER]:
         raise BadInput(f'{path}:1: found another header, expected {" ".join(COLUMNS)}')
     rows = {}
@@ -33,8 +41,6 @@ def resume(path):
         if len(row) < len(COLUMNS) or not all(re.fullmatch(r'-?\d+(\.\d+)?', row[name]) for name in NUMBERS):
             raise BadInput(f'{path}:{number}: found {line[:40]!r}, expected the {len(COLUMNS)} columns of a result')
         rows[row['key']] = row
-    if incomplete:
-        os.truncate(path, data.rindex(b'\n') + 1)
     return rows
 
 

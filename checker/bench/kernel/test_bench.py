@@ -2,6 +2,7 @@
 import contextlib
 import io
 import json
+import re
 import subprocess
 import sys
 import tempfile
@@ -172,6 +173,21 @@ class BenchTest(unittest.TestCase):
         self.write('table', TABLE + TABLE.replace('bug', 'second'))
         self.fake(f'touch one/pom.xml; {FAIL}')
         self.assertEqual((self.run_all(), len(self.calls())), (2, 1))
+
+    def test_counts_a_case_without_a_row_apart(self):
+        self.run_all()
+        self.write('table', TABLE + TABLE.replace('bug', 'other'))
+        self.assertEqual(self.bench('count tsv quick --table table'), 0)
+        self.assertEqual(self.out.splitlines()[1].split(), 'quick 2 1 0 0 0 1'.split())
+
+    def test_manual_has_the_counts_of_the_results(self):
+        page = (bench.HERE.parents[1] / 'docs/benchmarks.md').read_text()
+        rows = re.findall(r'(?m)^\|.*\| `(\S+)` \|([\d |]+)$', page)
+        self.assertTrue(rows)
+        self.write('tsv', (bench.HERE / 'results.tsv').read_text())
+        self.bench('count tsv ' + ' '.join(selector for selector, _ in rows))
+        for (selector, shown), line in zip(rows, self.out.splitlines()[1:], strict=True):
+            self.assertEqual([selector, *shown.replace('|', '').split()], line.split())
 
     def test_compares_checkouts(self):
         self.fake(f'[ $PAGETWIN_KERNEL_CACHE = /cache ] || exit 2; {FAIL}', 'two')
