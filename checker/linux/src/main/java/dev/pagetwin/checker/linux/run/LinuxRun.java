@@ -504,6 +504,7 @@ final class LinuxRun implements AutoCloseable {
                 all.tests.addAll(further.searchAgain(changedCode, base, coverage));
                 addChanges(further.summary.changes());
             }
+            return deleted.addTo(coverage.measure(all.ran), ran);
         }
         return deleted.addTo(added, ran);
     }
