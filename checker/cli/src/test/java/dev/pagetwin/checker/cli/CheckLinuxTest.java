@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -97,6 +98,27 @@ class CheckLinuxTest {
         Files.writeString(index, "damaged");
         assertThat(checkAgain("--no-functional-change", "--append=new")).isEqualTo(first);
         assertThat(index).hasSize(size);
+    }
+
+    @Test
+    void theIndexSurvivesAMoveOfTheCounterexamples() throws IOException {
+        Path file =
+                Path.of(System.getProperty("pagetwin.root"), "counterexamples/syscalls/swapoff-restores-no-tags.cex");
+        Output.write(directory.resolve("series.mbox"), patch("mm: count forks", "fork", HARMLESS));
+        List<Integer> indexes = new ArrayList<>();
+        for (String place : List.of("here", "there")) {
+            Files.copy(file, Files.createDirectory(directory.resolve(place)).resolve("a.cex"));
+            Ran ran = linux.run(
+                    directory,
+                    "check",
+                    "--patch=series.mbox",
+                    "--counterexamples=" + place,
+                    "--out=new",
+                    "--steps=2000");
+            assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
+            indexes.add(linux.indexes().size());
+        }
+        assertThat(indexes).containsOnly(indexes.get(0));
     }
 
     @Test

@@ -34,11 +34,11 @@ import java.util.stream.Stream;
  *
  * @param starts see {@link StartStates#covering}
  * @param programs each a {@link State} whose last move is the call
- * @param passing the names of the counterexamples that the base passes
+ * @param passing the positions of the counterexamples that the base passes. Their names depend on the directory
  * @param failures those of the base, one for each title
  */
 public record Index(
-        List<StartState> starts, List<String> programs, List<String> passing, List<Row> rows, List<Finding> failures) {
+        List<StartState> starts, List<String> programs, int[] passing, List<Row> rows, List<Finding> failures) {
     /** Further paths through a function count only if they run new instructions. */
     private static final int MAX_PATHS = 64;
 
@@ -46,12 +46,13 @@ public record Index(
     public record Row(KernelFunction function, int[] programs, int[] counterexamples) {}
 
     /** The counterexamples that pass on the base, and take no path through some functions that another does not take. */
-    public Set<String> redundant(Predicate<KernelFunction> wanted) {
-        Set<String> names = new HashSet<>(passing);
+    public Set<String> redundant(List<String> all, Predicate<KernelFunction> wanted) {
+        Set<String> names =
+                new HashSet<>(IntStream.of(passing).mapToObj(all::get).toList());
         rows.stream()
                 .filter(row -> wanted.test(row.function))
                 .flatMapToInt(row -> IntStream.of(row.counterexamples))
-                .mapToObj(passing::get)
+                .mapToObj(i -> all.get(passing[i]))
                 .forEach(names::remove);
         // If none enters them, they may still have prepared what all programs use.
         return rows.stream().anyMatch(row -> wanted.test(row.function)) ? names : Set.of();
@@ -190,7 +191,7 @@ public record Index(
                     .map(Candidate::after);
         }
 
-        public Index build(List<StartState> covering) {
+        public Index build(List<StartState> covering, List<String> counterexamples) {
             Map<State, Integer> numbers = new LinkedHashMap<>();
             List<Row> rows = new ArrayList<>();
             for (int function = 0; function < functions.size(); function++) {
@@ -206,7 +207,12 @@ public record Index(
             }
             rows.removeIf(row -> row.programs.length + row.counterexamples.length == 0);
             List<String> texts = numbers.keySet().stream().map(State::toString).toList();
-            return new Index(covering, texts, passing, rows, List.copyOf(failures.values()));
+            return new Index(
+                    covering,
+                    texts,
+                    passing.stream().mapToInt(counterexamples::indexOf).toArray(),
+                    rows,
+                    List.copyOf(failures.values()));
         }
     }
 }

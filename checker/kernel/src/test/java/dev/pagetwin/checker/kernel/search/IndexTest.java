@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 public class IndexTest {
+    private static final List<String> FILES = List.of("failing", "plain", "cold");
     public static final Index INDEX = build();
 
     private static Index build() {
@@ -36,7 +37,7 @@ public class IndexTest {
                 .check(FakeSearch.AMPLE, Name.REPLAY)
                 .results
                 .forEach(result -> builder.take(Name.BREADTH_FIRST, result));
-        return builder.build(FakeSearch.STARTS);
+        return builder.build(FakeSearch.STARTS, FILES);
     }
 
     private static Predicate<KernelFunction> named(String name) {
@@ -59,8 +60,8 @@ public class IndexTest {
 
     @Test
     void aCounterexampleIsRedundantIfItPassesAndHasNoPathOfItsOwn() {
-        assertThat(INDEX.redundant(named("madvise.cold"))).containsExactly("plain");
-        assertThat(INDEX.redundant(named("mmap"))).hasSize(1).doesNotContain("failing");
+        assertThat(INDEX.redundant(FILES, named("madvise.cold"))).containsExactly("plain");
+        assertThat(INDEX.redundant(FILES, named("mmap"))).hasSize(1).doesNotContain("failing");
     }
 
     @Test
@@ -82,6 +83,6 @@ public class IndexTest {
 
     @Test
     void noCounterexampleIsRedundantForAFunctionThatNothingEnters() {
-        assertThat(INDEX.redundant(named("collapse"))).isEmpty();
+        assertThat(INDEX.redundant(FILES, named("collapse"))).isEmpty();
     }
 }

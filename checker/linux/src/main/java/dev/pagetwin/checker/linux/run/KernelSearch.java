@@ -134,8 +134,9 @@ final class KernelSearch {
         List<BreadthFirst.Mechanism> mechanisms = chosen.contains(Name.BREADTH_FIRST)
                 ? BreadthFirst.Mechanism.CHECK
                 : List.of(BreadthFirst.Mechanism.SEED);
-        Set<String> redundant =
-                index == null || !chosen.contains(Name.BREADTH_FIRST) ? Set.of() : index.redundant(changed);
+        Set<String> redundant = index == null || !chosen.contains(Name.BREADTH_FIRST)
+                ? Set.of()
+                : index.redundant(names(inputs), changed);
         List<String> files = tree == null ? List.of() : tree.kernels.changedFiles();
         Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
         strategies.put(Name.BREADTH_FIRST, BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms));
@@ -230,9 +231,7 @@ final class KernelSearch {
         String name = "index-"
                 + Digest.of(
                         tree.index.toString(),
-                        inputs.stream()
-                                .map(input -> input.name() + input.text())
-                                .collect(Collectors.joining()));
+                        inputs.stream().map(KernelInput::text).collect(Collectors.joining()));
         Index index = store.read(name, Index.class);
         if (index != null) {
             return index;
@@ -254,11 +253,15 @@ final class KernelSearch {
             strategies.put(Name.RANDOM, new RandomPrograms(all, starts, dice.split()));
             new Scheduler(all, strategies)
                     .run(target.search().engine(ofBase, all.kernels(), context), tree.index, builder);
-            index = builder.build(starts);
+            index = builder.build(starts, names(inputs));
             if (!context.stop().requested()) {
                 store.write(name, index);
             }
         }
         return index;
+    }
+
+    private static List<String> names(List<KernelInput> inputs) {
+        return inputs.stream().map(KernelInput::name).toList();
     }
 }
