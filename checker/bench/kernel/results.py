@@ -25,8 +25,9 @@ def resume(path):
     """Returns the rows by key. Creates the file if it is missing, and cuts off a row that a crash left incomplete."""
     if not path.exists() or not path.stat().st_size:
         append(path, HEADER)
-    rows = read(path)
-    os.truncate(path, path.read_bytes().rindex(b'\n') + 1)
+    rows, data = read(path), path.read_bytes()
+    if not data.endswith(b'\n'):
+        os.truncate(path, data.rindex(b'\n') + 1)
     return rows
 
 
