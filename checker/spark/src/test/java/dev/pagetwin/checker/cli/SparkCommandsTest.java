@@ -96,7 +96,6 @@ class SparkCommandsTest {
         }
     }
 
-
     @Test
     void aKernelGivesTheSameFailure() throws IOException {
         FakeCache.fill(temp);
