@@ -53,7 +53,9 @@
         <include>.github/*.md</include>
         <include>checker/**/*.md</include>
         <include>checker/bench/**/*.tsv</include>
+        <include>checker/bench/peers/*</include>
         <include>checker/docs/**</include>
+        <include>checker/example/*.litmus</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
         <include>counterexamples/**</include>

@@ -131,6 +131,11 @@ class ArchiveIT {
     }
 
     @Test
+    void hasTheFilesThatTheExamplesName() {
+        sh(0, "cd '" + installed + "'; ls $(grep -ho ' checker/example/[^ ]*' README.md checker/docs/*.md)");
+    }
+
+    @Test
     void checksTheUncommittedChangeAndIgnoresItsOwnOutput() {
         sh(0, "git -C linux worktree add -q ../edited base; git -C edited apply ../wrong.patch");
         String first = sh(ExitCode.FAIL, "cd edited/mm; pagetwin check --linux .." + OPTIONS);

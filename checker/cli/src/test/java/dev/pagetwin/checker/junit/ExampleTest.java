@@ -124,7 +124,7 @@ class ExampleTest {
     void usesTheVersionsOfThisProject() throws IOException {
         String own = Files.readString(ROOT.resolve("pom.xml"));
         String example = Files.readString(EXAMPLE.resolve("pom.xml"));
-        assertThat(example).contains("<version>" + one(own, "<version>") + "</version>");
+        assertThat(example).contains("<pagetwin.version>" + one(own, "<version>") + "</");
         for (String pinned : List.of("jqwik", "compiler-plugin", "resources-plugin", "surefire-plugin")) {
             assertThat(example).contains("<version>" + one(own, "<" + pinned + ".version>") + "</version>");
         }
