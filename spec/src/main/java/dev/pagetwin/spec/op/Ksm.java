@@ -164,7 +164,7 @@ public final class Ksm {
                 WRITABLE,
                 DIFFERENT
             },
-            impossible = "the agent leaves use_zero_pages off")
+            impossible = "replay does not turn use_zero_pages on")
     public record MergeZero(MmId mm, Va va) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

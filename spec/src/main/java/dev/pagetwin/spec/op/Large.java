@@ -118,7 +118,7 @@ public final class Large {
             text = "saving tags fails partway through folio {page}",
             weight = 4,
             rejects = {PAGE_FREE, NOT_ISOLATED, STILL_MAPPED, CLEAN, CANNOT_FAIL},
-            impossible = "the kernels have no fault injection")
+            impossible = "replay does not inject this failure")
     public record WritebackFails(Pfn page, int at) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
         text = "{mm}: madvise {advice} on {va}",
         weight = 2,
         rejects = {NO_SUCH_MM, MMAP_LOCKED, OUT_OF_RANGE, NOT_MAPPED, FILE_BACKED},
-        impossible = "the guest agent does not implement it")
+        impossible = "replay does not translate it to calls")
 public record MadviseFork(MmId mm, Va va, int len, ForkAdvice advice) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {

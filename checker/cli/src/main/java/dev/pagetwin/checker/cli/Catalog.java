@@ -117,9 +117,22 @@ public record Catalog(List<String> lines, JsonArray json) {
         return new Catalog(table.lines(Colours.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
     }
 
-    /** The calls of programs, with the values of each argument. The first value is the default. */
-    public static Catalog calls() {
-        return of(CallTable.rows(), Catalog::text, Catalog::json);
+    /** The calls that have {@code word} in their name, with the values of each argument. The first value is the default. */
+    public static Catalog calls(String word) {
+        List<CallRow> rows = CallTable.rows().stream()
+                .filter(row -> row.type().text().contains(word))
+                .toList();
+        if (rows.isEmpty()) {
+            throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
+        }
+        Catalog calls = of(rows, Catalog::text, Catalog::json);
+        calls.lines.add("every call but setup also takes");
+        Arg.COMMON.forEach(arg -> calls.lines.addAll(Wrap.words("  ", text(arg))));
+        return calls;
+    }
+
+    private static String text(Arg arg) {
+        return arg.text() + "=" + values(arg) + ": " + arg.meaning();
     }
 
     private static List<String> text(CallRow row) {
@@ -127,11 +140,7 @@ public record Catalog(List<String> lines, JsonArray json) {
         List<String> parts = new ArrayList<>();
         parts.add(type.text() + (row.manPage().isEmpty() ? "" : ", see " + row.manPage()));
         parts.add(row.meaning() + (type.invisible() ? " (no visible effect)" : ""));
-        // The arguments that all calls take are explained once, with the first.
-        type.args().stream()
-                .filter(arg -> !Arg.COMMON.contains(arg) || type == CallType.READ)
-                .forEach(arg -> parts.add(arg.text() + "=" + values(arg) + ": " + arg.meaning()
-                        + (Arg.COMMON.contains(arg) ? " (every call)" : "")));
+        type.args().stream().filter(arg -> !Arg.COMMON.contains(arg)).forEach(arg -> parts.add(text(arg)));
         return parts;
     }
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 /** {@code pagetwin check}. */
 @CommandLine.Command(
         name = "check",
-        header = "Test a design, a C file or a kernel with random operations.",
+        header = "Test a patch series, a kernel, a C file or a design.",
         description = "Runs random memory management operations on the target and compares it with the "
                 + "specification. A failure is shrunk and written as a counterexample (.cex) file. Select "
                 + "the target with --design, --source, --linux or --kernel; the default is the reference "

@@ -49,21 +49,21 @@ public final class DesignOptions {
             paramLabel = "FILE.c",
             split = ",",
             description = "Test kernel C files such as mteswap.c. clang compiles them for a sandbox, where they "
-                    + "replace that part of the reference implementation.")
+                    + "replace that part of the reference implementation."
+                    + " --linux then only gives files and headers, and --patch has no default.")
     private List<Path> sources = new ArrayList<>();
 
     @Option(
             names = "--linux",
             paramLabel = "TREE",
-            description = "Build a copy of this kernel tree and test it under QEMU. With --source: the tree for "
-                    + "files and headers.")
+            description = "Build a copy of this kernel tree and test it under QEMU.")
     private @Nullable Path linux;
 
     @Option(
             names = "--patch",
             paramLabel = "SERIES",
             description = "Apply patches to a copy of --linux: a diff, an mbox, a directory, a git range, or - for "
-                    + "standard input. Default: the tree's uncommitted changes. With --source there is no default.")
+                    + "standard input. Default: the tree's uncommitted changes.")
     private @Nullable Path patch;
 
     @Spec(Spec.Target.MIXEE)

@@ -34,8 +34,15 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Examples:", "  pagetwin list bugs", "  pagetwin list ops --preset tiny-fork"})
 final class ListCommand extends Command {
-    @Parameters(paramLabel = "LIST", description = "One of the lists above.")
+    @Parameters(index = "0", paramLabel = "LIST", description = "One of the lists above.")
     private String list = "";
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "WORD",
+            description = "For calls: only those with this in their name.")
+    private String word = "";
 
     @Option(
             names = "--preset",
@@ -55,6 +62,9 @@ final class ListCommand extends Command {
 
     @Override
     public Integer call() {
+        if (!list.equals("calls") && !word.isEmpty()) {
+            throw new BadInput(word + ": has no effect with list " + list);
+        }
         if (!list.equals("ops")) {
             reject("with list " + list, "--preset");
         }
@@ -71,7 +81,7 @@ final class ListCommand extends Command {
             case "presets" -> Catalog.presets();
             case "bugs" -> Catalog.bugs();
             case "ops" -> Catalog.ops(PresetSelection.one(preset).bounds());
-            case "calls" -> Catalog.calls();
+            case "calls" -> Catalog.calls(word);
             case "states" -> kernel.given() ? observedStates() : StateList.constraints();
             case "invariants" -> Catalog.invariants();
             case "promises" -> Catalog.promises();

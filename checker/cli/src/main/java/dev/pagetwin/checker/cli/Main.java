@@ -93,10 +93,13 @@ public final class Main {
 
     private static String usageError(ParameterException e) {
         if (e instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
-            boolean command = e.getCommandLine().getParent() == null && !u.isUnknownOption();
+            boolean command = e.getCommandLine().getParent() == null;
             List<String> similar = u.getSuggestions();
             String guess = similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?";
-            return "found '" + u.getUnmatched().get(0) + "', expected " + (command ? "a command" : "an option") + guess;
+            String problem = u.isUnknownOption()
+                    ? "but this command has no such option"
+                    : command ? "expected a command" : "expected an option";
+            return "found '" + u.getUnmatched().get(0) + "', " + problem + guess;
         }
         return String.valueOf(e.getMessage()).replaceFirst("^Error: ", "");
     }

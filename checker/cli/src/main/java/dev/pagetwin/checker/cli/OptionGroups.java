@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
@@ -34,6 +35,7 @@ final class OptionGroups {
     private OptionGroups() {}
 
     static void apply(CommandLine command) {
+        hideRejected(command.getCommandSpec());
         if (command.getCommandSpec().mixins().values().stream()
                 .anyMatch(mixin -> mixin.userObject() instanceof TargetOptions)) {
             command.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING);
@@ -41,11 +43,23 @@ final class OptionGroups {
         }
     }
 
+    /** A mixin also brings options that its command only rejects. */
+    private static void hideRejected(CommandSpec command) {
+        String rejected = switch (command.name()) {
+            case "run", "review" -> "--fail-fast|--strategy|--design|--classpath|--source";
+            case "explore", "replay", "shrink", "list" -> "--fail-fast|--strategy";
+            default -> "";
+        };
+        for (OptionSpec option : List.copyOf(command.options())) {
+            if (option.longestName().matches(rejected)) {
+                command.remove(option).addOption(option.toBuilder().hidden(true).build());
+            }
+        }
+    }
+
     private static String render(Help help) {
         List<OptionSpec> rest = new ArrayList<>(help.commandSpec().options());
-        if (help.commandSpec().name().matches("run|review")) {
-            rest.removeIf(one -> one.longestName().matches("--fail-fast|--strategy|--design|--classpath|--source"));
-        }
+        rest.removeIf(OptionSpec::hidden);
         StringBuilder text = new StringBuilder();
         for (Group group : GROUPS) {
             List<OptionSpec> options = new ArrayList<>();

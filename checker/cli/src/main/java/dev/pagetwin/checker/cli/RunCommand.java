@@ -24,8 +24,7 @@ import picocli.CommandLine.Parameters;
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
                 + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
-                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments. "
-                + "--fail-under is 0 unless you give it.",
+                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments.",
         footer = {
             "",
             "Examples:",

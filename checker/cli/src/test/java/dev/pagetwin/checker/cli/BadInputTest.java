@@ -47,7 +47,7 @@ class BadInputTest {
     @Test
     void otherBadOptionsNameTheExpectedValue() {
         usage("check --for 1s --steps 1", "--for=TIME, --steps=N are mutually exclusive (specify only one)");
-        usage("check --bogus", "found '--bogus', expected an option");
+        usage("check --bogus", "found '--bogus', but this command has no such option");
         usage("check extra", "found 'extra', expected an option");
         usage("show", "Missing required parameter: 'FILE'");
         usage("replay", "Missing required parameter: 'FILE|DIR'");
@@ -211,5 +211,11 @@ class BadInputTest {
     /** A design that nobody can make. */
     public static final class Closed extends MteSwapTags {
         private Closed() {}
+    }
+
+    @Test
+    void aWordOfListMustSelectCalls() {
+        bad("pagetwin: list calls: found 'mmop', expected a part of a call's name", "list", "calls", "mmop");
+        bad("pagetwin: mmap: has no effect with list bugs", "list", "bugs", "mmap");
     }
 }

@@ -228,6 +228,12 @@ class CheckLinuxTest {
         assertThat(again.code()).as("%s", again).isEqualTo(ExitCode.FAIL);
         assertThat(again.words()).contains("leaked committed memory");
 
+        assertThat(replay(cex.toString().replace(".cex", ".txt")).words()).contains("FAIL: leaked committed memory");
+        assertThat(linux.run(directory, "run", cex.toString().replace(".cex", ".c"))
+                        .err())
+                .hasLineCount(1)
+                .contains("use pagetwin replay");
+
         Output.write(directory.resolve("first.patch"), first);
         Ran without = linux.run(directory, "replay", "--patch=first.patch", "--fail-under=0", cex);
         assertThat(without.code()).as("%s", without).isEqualTo(ExitCode.PASS);
@@ -378,8 +384,10 @@ class CheckLinuxTest {
 
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.PASS);
         assertThat(ran.words())
-                .containsPattern("bugs of the base ended \\d+ transitions, \\d+ kept private")
+                .containsPattern("bugs of the base ended \\d+ transitions")
+                .contains("no file is written for a known failure")
                 .endsWith("no behaviour change");
+        assertThat(directory.resolve("new/pagetwin-report.txt")).content().contains("failed transitions in the HTML");
         String page = Files.readString(directory.resolve("report/index.html"));
         JsonObject data =
                 JsonParser.parseString(page.split("id=\"data\">|</script>")[1]).getAsJsonObject();

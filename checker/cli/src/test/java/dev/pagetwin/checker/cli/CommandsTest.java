@@ -314,7 +314,10 @@ class CommandsTest {
 
     @Test
     void helpLeavesOutTheTargetOptionsThatACommandRejects() {
-        assertThat(Ran.of("run", "--help").out()).contains("--patch=").doesNotContain("--strategy", "--design=");
+        assertThat(Ran.of("run", "--help").out())
+                .contains("--patch=")
+                .doesNotContain("--strategy", "--design=", "--source");
+        assertThat(Ran.of("list", "--help").out()).doesNotContain("--strategy", "--fail-fast");
         assertThat(Ran.of("check", "--help").out()).contains("--strategy", "--design=");
     }
 
@@ -352,5 +355,12 @@ class CommandsTest {
             assertThat(cases).containsPattern("\\[" + rule.bug() + "]\n(.+\n)*says = 'FAIL: .*" + rule.name());
             assertThat(rule.modelBug()).matches(bug -> bug.isEmpty() || SeededBugs.named(bug) != null);
         }
+    }
+
+    @Test
+    void aWordSelectsCallsAndKeepsTheCommonArguments() {
+        assertThat(Ran.of("list", "calls", "mte.").out())
+                .containsSubsequence("mte.state", "|\n  preferred|", "every call", "fail-nth=")
+                .doesNotContain("munlock");
     }
 }

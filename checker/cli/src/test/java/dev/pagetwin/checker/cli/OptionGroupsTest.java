@@ -36,6 +36,7 @@ class OptionGroupsTest {
         return Commands.USER.parser(root, command).getSubcommands().get(command).getCommandSpec().options().stream()
                 .filter(option -> !option.hidden())
                 .map(OptionSpec::longestName)
+                .filter(name -> command.equals("check") || !name.matches("--fail-fast|--strategy"))
                 .toList();
     }
 

@@ -52,7 +52,8 @@ class RunLitmusTest {
         assertThat(run(ExitCode.PASS, "", "mmap; munmap"))
                 .contains("the calls ran mm/munmap.c:", "no behaviour change");
         assertThat(run(ExitCode.PASS, "", "mmap race=1 delay=99999; sleep"))
-                .contains("the calls ran no changed line", "the calls of a race never overlapped");
+                .contains("the calls ran no changed line", "the calls of a race never overlapped")
+                .contains("put delay=*", "not required, since --fail-under is 0", "the patch is untested");
         assertThat(run(ExitCode.PASS, "", "mmap; munmap fail-nth=99")).contains("fail-nth injected no failure");
     }
 
@@ -87,9 +88,29 @@ class RunLitmusTest {
 
     @Test
     void anAcceptedClaimDoesNotHideTheNext() {
-        run(ExitCode.PASS, "", "mmap; load; require 2:data=1", "--baseline=known");
-        run(ExitCode.PASS, "", "mmap; load; require 2:data=1", "--baseline=known");
-        run(ExitCode.FAIL, "", "mmap; load; require 2:data=1; require 2:data=2", "--baseline=known");
+        String bug = "small-folios on munmap";
+        String test = "munmap; mmap; observe; forbid 3:valid";
+        run(ExitCode.PASS, bug, test, "--baseline=known");
+        run(ExitCode.PASS, bug, test, "--baseline=known");
+        run(ExitCode.FAIL, bug, test + "; require 3:!valid", "--baseline=known");
+    }
+
+    @Test
+    void aClaimThatTheBaseBreaksTooIsNotBlamedOnThePatch() {
+        assertThat(run(ExitCode.INCONCLUSIVE, "", "mmap; load; require 2:data=1"))
+                .contains("nor does it on the base")
+                .doesNotContain("FAIL");
+    }
+
+    @Test
+    void aFailingCaseHasARowAndItsProgramIsListedOnce() {
+        assertThat(run(
+                        ExitCode.FAIL,
+                        "warning new_bug on munmap len=2",
+                        "for n in 1,2; mmap len=2; load; munmap len=$n",
+                        "--trace"))
+                .contains("in the runs that pass, data=0", "1 FAILED for n=2")
+                .containsOnlyOnce("munmap mm=A va=0 len=2");
     }
 
     @Test

@@ -52,7 +52,8 @@ public final class Wrap {
         String rest = piece;
         while (rest.length() > room) {
             int space = rest.lastIndexOf(' ', room);
-            int end = space > 0 ? space : room;
+            int bar = rest.lastIndexOf('|', room - 1);
+            int end = space > 0 ? space : bar > 0 ? bar + 1 : room;
             parts.add(rest.substring(0, end));
             rest = rest.substring(end).strip();
         }

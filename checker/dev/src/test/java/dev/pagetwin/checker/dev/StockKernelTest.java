@@ -189,4 +189,11 @@ class StockKernelTest {
                         .calls())
                 .hasSizeLessThan(7);
     }
+
+    @Test
+    void aLitmusTestThatInjectsFailuresIsSkippedWithAdvice(@TempDir Path out) throws IOException {
+        Path test = Files.writeString(out.resolve("t.litmus"), "mmap\nstore fail-nth=*\n");
+        assertThat(run(ExitCode.INCONCLUSIVE, "run", "--kernel=6.12", test).words())
+                .contains("pagetwin's probe: munmap", "--linux can inject them");
+    }
 }

@@ -54,10 +54,11 @@ public record Recording(Program program, List<Hooks.Logged> log, Map<Integer, Li
             lines.addAll(logOf(call));
             lines.addAll(tree.lines(INDENT));
             tree.differences()
-                    .map(("Base and patch part in call " + call + ": ")::concat)
+                    .map(("Base and patch diverge in call " + call + ": ")::concat)
                     .forEach(differences::add);
             if (!own(call).equals(other.own(call))) {
-                differences.add("Base and patch part in call " + call + ": it enters its functions in another order");
+                differences.add(
+                        "Base and patch diverge in call " + call + ": it enters its functions in another order");
             }
         }
         if (truncated() || other.truncated()) {

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -36,6 +37,9 @@ final class LitmusParser {
 
     /** Leaves room for the calls that a sweep adds. */
     private static final int MAX_CALLS = Protocol.MAX_CALLS / 2;
+
+    /** In calls: how far before an undefined call its cause is looked for. */
+    private static final int REMEDY_DISTANCE = 20;
 
     /** Lines and columns count from 1. */
     private record Word(int line, int column, String text) {}
@@ -193,24 +197,38 @@ final class LitmusParser {
             throw mistake(
                     whole,
                     "found " + whole.text + ", expected "
-                            + remedy(memory, call.with(Arg.RACE, 0), made.subList(0, index)));
+                            + remedy(new Program(memory.setup(), made.subList(0, index)).then(List.of(call))));
         }
         return after;
     }
 
-    /** One setting or argument with which a call would be defined, if there is one. */
-    private static String remedy(Memory memory, Call call, List<Call> earlier) {
-        for (Arg arg : List.of(Arg.RAM, Arg.TRACKING, Arg.PREFERRED)) {
-            for (String word : arg.words()) {
-                Program other =
-                        new Program(memory.setup().with(arg, word), earlier).then(List.of(call.with(arg, word)));
-                if (other.equals(other.defined())) {
-                    return "it with " + (call.type().takes(arg) ? "" : "setup ") + arg.text() + "=" + word;
-                }
-            }
+    /** Arguments of the last call, of an earlier one or of the setup, each of which makes the last call defined. */
+    private String remedy(Program written) {
+        Program program = Variant.inSequence(written);
+        int last = program.calls().size() - 1;
+        List<String> found = new ArrayList<>();
+        for (int i = last; i >= Math.max(0, last - REMEDY_DISTANCE); i--) {
+            int index = i;
+            remedies(program.calls().get(i), other -> program.with(index, any -> other))
+                    .forEach(text -> found.add(text + (index == last ? "" : " in line " + whole(index).line)));
         }
-        return "a call that the specification defines with these arguments, VMAs and settings"
-                + (memory.unchecked() ? "" : ", or setup unchecked=yes");
+        remedies(program.setup(), other -> new Program(other, program.calls()))
+                .forEach(text -> found.add("setup " + text));
+        return found.isEmpty()
+                ? "a call that the specification defines with these arguments, VMAs and settings"
+                : "it with " + String.join(", or ", found);
+    }
+
+    private static Stream<String> remedies(Call call, Function<Call, Program> replaced) {
+        return call.type().args().stream()
+                .filter(arg -> !Arg.COMMON.contains(arg))
+                .flatMap(arg -> arg.words().stream()
+                        .filter(word -> {
+                            Program other = replaced.apply(call.with(arg, word));
+                            return Limits.consistent(other.setup()) && other.equals(other.defined());
+                        })
+                        .limit(1)
+                        .map(word -> arg.text() + "=" + word));
     }
 
     private void checkRaces(Program program) {

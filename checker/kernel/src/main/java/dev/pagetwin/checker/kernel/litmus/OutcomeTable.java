@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -99,7 +100,7 @@ public record OutcomeTable(
         return String.join(", ", parts);
     }
 
-    /** A result for each claim that does not hold, or cannot be judged. */
+    /** A result for each claim that does not hold, or cannot be judged. A case that breaks it on the base too is no FAIL. */
     public List<TestResult> brokenClaims() {
         List<TestResult> results = new ArrayList<>();
         for (Claim claim : test.claims()) {
@@ -107,15 +108,19 @@ public record OutcomeTable(
             List<Litmus.Case> broken = breaking(claim, tested);
             Sweep unpatched = base;
             if (!broken.isEmpty()) {
-                String cases = test.describe(broken);
-                String onBase = unpatched == null
-                        ? ""
-                        : !breaking(claim, unpatched).isEmpty()
-                                ? "; nor does it on the base"
-                                : broken.stream().allMatch(unpatched::whole) ? "; it does on the base" : "";
+                List<Litmus.Case> blamed = new ArrayList<>(broken);
+                Stream.ofNullable(unpatched).forEach(sweep -> blamed.removeAll(Set.copyOf(breaking(claim, sweep))));
+                String cases = test.describe(blamed.isEmpty() ? broken : blamed);
+                String onBase = blamed.isEmpty()
+                        ? "; nor does it on the base"
+                        : unpatched != null && blamed.stream().allMatch(unpatched::whole)
+                                ? "; it does on the base"
+                                : "";
                 results.add(TestResult.of(
                                 name,
-                                claim.kind() == Claim.Kind.ASSUME ? Verdict.INCONCLUSIVE : Verdict.FAIL,
+                                claim.kind() == Claim.Kind.ASSUME || blamed.isEmpty()
+                                        ? Verdict.INCONCLUSIVE
+                                        : Verdict.FAIL,
                                 claim.text() + " does not hold" + (cases.isEmpty() ? "" : " for " + cases) + onBase)
                         .withSignature(
                                 claim.text() + " in " + Path.of(test.name()).getFileName())
@@ -155,6 +160,10 @@ public record OutcomeTable(
         List<Answer> all = rows.keySet().stream().map(Key::answer).toList();
         List<String> lines = new ArrayList<>();
         List<List<String>> varying = new ArrayList<>();
+        List<Litmus.Case> failed = test.cases().stream()
+                .filter(one -> sweeps().anyMatch(sweep -> sweep.failed(one) > 0))
+                .toList();
+        String always = failed.isEmpty() ? " -> always " : " -> in the runs that pass, ";
         for (int i = 0; i < test.calls().size() && !all.isEmpty(); i++) {
             int call = i;
             List<String> facts = all.stream()
@@ -177,32 +186,39 @@ public record OutcomeTable(
             if (!shared.isEmpty() || !varying.get(call).isEmpty()) {
                 lines.addAll(Wrap.words(
                         "  " + test.labels().get(call) + ": ",
-                        test.calls().get(call) + (shared.isEmpty() ? "" : " -> always " + shared)));
+                        test.calls().get(call) + (shared.isEmpty() ? "" : always + shared)));
             }
         }
         lines.add((base == null ? "    runs" : "    base   patch") + "  outcome");
         rows.forEach((key, cases) -> {
-            String counts = sweeps().map(sweep -> String.format(
-                            Locale.ROOT,
-                            "%,8d",
-                            cases.stream()
-                                    .flatMap(one ->
-                                            Stream.ofNullable(sweep.rows(one).get(key.answer)))
-                                    .mapToLong(Sweep.Row::count)
-                                    .sum()))
-                    .collect(Collectors.joining());
+            String counts = counts(
+                    cases,
+                    (sweep, one) -> Stream.ofNullable(sweep.rows(one).get(key.answer))
+                            .mapToLong(Sweep.Row::count)
+                            .sum());
             StringJoiner text =
                     new StringJoiner(" ").setEmptyValue(lines.size() > 1 ? "as above" : "every call succeeds");
             IntStream.range(0, varying.size())
                     .forEach(call -> varying.get(call)
                             .forEach(fact -> text.add(test.labels().get(call) + ":" + text(key.answer, call, fact))));
-            lines.addAll(Wrap.words(
-                    counts + "  ",
-                    text
-                            + (cases.size() < test.cases().size() ? " for " + test.describe(cases) : "")
-                            + (key.only.isEmpty() ? "" : " (" + key.only + ")")));
+            lines.addAll(Wrap.words(counts, text + naming(cases) + (key.only.isEmpty() ? "" : " (" + key.only + ")")));
         });
-        return rows.isEmpty() ? List.of() : lines;
+        if (!failed.isEmpty()) {
+            lines.addAll(Wrap.words(counts(failed, Sweep::failed), "FAILED" + naming(failed)));
+        }
+        return rows.isEmpty() && failed.isEmpty() ? List.of() : lines;
+    }
+
+    private String counts(List<Litmus.Case> cases, ToLongBiFunction<Sweep, Litmus.Case> runs) {
+        return sweeps().map(sweep -> cases.stream()
+                        .mapToLong(one -> runs.applyAsLong(sweep, one))
+                        .sum())
+                .map(sum -> String.format(Locale.ROOT, "%,8d", sum))
+                .collect(Collectors.joining("", "", "  "));
+    }
+
+    private String naming(List<Litmus.Case> cases) {
+        return cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }
 
     private static String text(Answer answer, int call, String fact) {

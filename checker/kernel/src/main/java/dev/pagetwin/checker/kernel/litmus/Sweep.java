@@ -89,6 +89,7 @@ public final class Sweep {
     private final boolean checksLeaks;
     private final Deque<Pending> pending = new ArrayDeque<>();
     private final Map<Litmus.Case, Map<Answer, Row>> rows = new LinkedHashMap<>();
+    private final Map<Litmus.Case, Long> failed = new LinkedHashMap<>();
     private final Set<Litmus.Case> cutShort = new HashSet<>();
     private final Set<Litmus.Case> timed = new HashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
@@ -344,6 +345,9 @@ public final class Sweep {
         statistics.add(result.statistics());
         coverage.or(result.coverage());
         listener.take(result);
+        result.failures().stream()
+                .filter(one -> !one.ours().isEmpty())
+                .forEach(one -> failed.merge(done.of, 1L, Long::sum));
         if (!result.errors().isEmpty()) {
             throw new GuestException(result.errors().get(0));
         }
@@ -375,6 +379,11 @@ public final class Sweep {
 
     Map<Answer, Row> rows(Litmus.Case one) {
         return rows.computeIfAbsent(one, any -> new LinkedHashMap<>());
+    }
+
+    /** How many runs of a case have failed a check. */
+    long failed(Litmus.Case one) {
+        return failed.getOrDefault(one, 0L);
     }
 
     /** Whether each run of a case was made, and has an outcome. */
@@ -418,6 +427,8 @@ public final class Sweep {
         }
         if (!races.isEmpty()) {
             lines.add(finished);
+        } else if (statistics.get(Statistics.SCHEDULES) > 0 && statistics.get(Statistics.OVERLAPPED) == 0) {
+            lines.add("to make them overlap, put delay=* next to race=");
         }
         if (rows.keySet().stream().anyMatch(one -> one.program().uses(Arg.FAIL_NTH))) {
             lines.add(Phrases.count(statistics.get(Statistics.INJECTED), "injected failure"));
@@ -428,7 +439,7 @@ public final class Sweep {
         return lines;
     }
 
-    /** The runs that are in no row. Their cases are not named, since a failure may be a security bug. */
+    /** The runs that have no outcome. Their cases are not named, since a failure may be a security bug. */
     public List<String> withoutOutcome() {
         return statistics.group(Schedules.NO_OUTCOME).entrySet().stream()
                 .map(some -> Phrases.count(some.getValue(), "run") + " " + some.getKey())

@@ -39,7 +39,7 @@ class RecordingTest {
                         "-          x",
                         "+        d",
                         "!        e x2, base x1",
-                        "Base and patch part in call 2: a() calls c() only on the base.");
+                        "Base and patch diverge in call 2: a() calls c() only on the base.");
     }
 
     @Test

@@ -45,7 +45,10 @@ class LitmusTest {
             mmap race=1; exit                          | t:1:1: found mmap race=1, expected calls that can race
             mmap race=1; observe                       | t:2:1: found observe, expected it before or after
             mmap fail-nth=*; load fail-nth=*           | t:2:6: found fail-nth=*, expected it in only one call
-            mmap; hwpoison                             | t:2:1: found hwpoison, expected a call that the specification
+            mmap; hwpoison                             | t:2:1: found hwpoison, expected it with setup unchecked=yes
+            fork                                       | t:1:1: found fork, expected it with child=B
+            mmap; load; stg tag=3                      | t:3:1: found stg tag=3, expected it with mte=yes in line 1
+            fork child=B; fork child=C; fork child=B   | t:3:1: found fork child=B, expected a call that the specification
             a: mmap; a: load                           | t:2:1: found a second call a
             mmap; load; forbid 3:data=1                | t:3:8: found 3:data=1, expected one of the calls 1,2
             mmap; load; forbid 2:tag=1                 | t:3:8: found 2:tag=1, expected a fact of load: result, signal, data

@@ -205,4 +205,13 @@ class SweepTest {
                         "INCONCLUSIVE: assume r:data=1 does not hold for n=2",
                         "FAIL: require r:data=3 does not hold for n=1");
     }
+
+    @Test
+    void aCaseThatBreaksAClaimOnTheBaseHidesNoOther() {
+        String test = "for n in 1,2; mmap len=2; munmap len=$n; mmap; o: observe; forbid o:valid";
+        assertThat(table(test, "small-folios on munmap", "small-folios on munmap len=2")
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:valid does not hold for n=1; it does on the base");
+    }
 }

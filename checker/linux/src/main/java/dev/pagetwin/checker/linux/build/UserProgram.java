@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.build;
 
 import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.kernel.text.CReproducer;
 import dev.pagetwin.checker.kernel.vm.Protocol;
 import dev.pagetwin.checker.target.BadInput;
 import java.io.IOException;
@@ -24,6 +25,7 @@ public record UserProgram(
     public static final String SELFTESTS = "tools/testing/selftests/";
 
     private static final String ELF = "\177ELF";
+    private static final int HEADER_BYTES = 4096;
     private static final int MACHINE_OFFSET = 18;
     private static final char AARCH64 = 183;
 
@@ -61,6 +63,10 @@ public record UserProgram(
             throw new BadInput(file + ": found a script, expected a C file or an arm64 binary; the guest has no shell");
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
+        } else if (header.contains(CReproducer.ONLY_AS_INIT)) {
+            throw new BadInput(
+                    file
+                            + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");
         } else if (header.isEmpty()) {
             throw new BadInput(file + ": found nothing to read, expected a C file");
         }
@@ -70,7 +76,7 @@ public record UserProgram(
     /** Empty unless it is a regular file that can be read: a pipe must keep its bytes. */
     private static String header(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
-            return new String(in.readNBytes(MACHINE_OFFSET + 1), StandardCharsets.ISO_8859_1);
+            return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
         } catch (IOException reportedByTheCaller) {
             return "";
         }

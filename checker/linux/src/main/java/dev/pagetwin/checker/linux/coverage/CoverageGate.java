@@ -25,7 +25,10 @@ public record CoverageGate(int failUnder) {
     public TestResult judge(CoverageReport report) {
         String shortfall = shortfall(report);
         return shortfall.isEmpty()
-                ? TestResult.of(TEST, Verdict.PASS, report.linesRan())
+                ? TestResult.of(
+                        TEST,
+                        Verdict.PASS,
+                        (failUnder == 0 ? "not required, since --fail-under is 0; " : "") + report.linesRan())
                 : TestResult.of(TEST, Verdict.INCONCLUSIVE, shortfall).withDetail(explain(report));
     }
 
@@ -144,7 +147,7 @@ public record CoverageGate(int failUnder) {
             add(lines, "", "To build code that the config leaves out: --config FILE with " + options);
         }
         if (!report.gaps().isEmpty()) {
-            lines.add("To run it with your own litmus test, C file or selftest: --run FILE");
+            lines.add("To run it with your own litmus test, C file or selftest: check --run FILE");
         }
         lines.add("To accept untested code: --fail-under 0");
         return String.join("\n", lines);

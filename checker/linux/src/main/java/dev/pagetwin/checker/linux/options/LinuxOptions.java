@@ -22,7 +22,8 @@ public final class LinuxOptions {
     @Option(
             names = "--fail-under",
             paramLabel = "PERCENT",
-            description = "Exit 3 if fewer of the changed lines ran (default: 75). 0 accepts any untested code.")
+            description =
+                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run and review). 0 accepts any untested code.")
     private int failUnder = 75;
 
     @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")

@@ -41,13 +41,17 @@ public record Reproducers(ProgramBuilder builder, VmConfig patched, VmConfig bas
             Call setup = cex.finding().program().setup();
             runner.run(selectSwap(setup));
             String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
-            byte[] archive = compile("reproducer.c", program.source(), program.argumentsWith(device));
+            List<String> arguments = program.argumentsWith(device);
+            byte[] archive = compile("reproducer.c", program.source(), arguments);
             require("fails", run(patched, archive, setup), "with the patch");
             require("passes", run(base, archive, setup), "on the base");
             return new Reproducer(
                     program.source(),
                     "It has " + program.source().lines().count()
-                            + " lines, fails with the patch and passes on the base.");
+                            + " lines, fails with the patch and passes on the base."
+                            + (arguments.isEmpty()
+                                    ? ""
+                                    : "\nIts arguments in the guest: " + String.join(" ", arguments)));
         } catch (NoShortForm e) {
             return longOne(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {

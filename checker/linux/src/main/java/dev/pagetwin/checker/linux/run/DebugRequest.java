@@ -17,7 +17,7 @@ public record DebugRequest(boolean trace, DebugRequest.@Nullable Gdb gdb) {
     public static final DebugRequest NONE = new DebugRequest(false, null);
 
     /** The help of {@code --trace}. */
-    public static final String TRACE = "Show the mm functions that each call enters, and where base and patch part.";
+    public static final String TRACE = "Show the mm functions that each call enters, and where base and patch diverge.";
 
     /**
      * A stop for gdb.

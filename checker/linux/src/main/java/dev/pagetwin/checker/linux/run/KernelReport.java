@@ -142,6 +142,9 @@ record KernelReport(
 
     private List<String> complete() {
         List<String> lines = lines(false, changes());
+        if (!counters.isEmpty()) {
+            lines.add("counters");
+        }
         counters.forEach((name, count) -> lines.add(String.format(Locale.ROOT, "%,12d  %s", count, name)));
         return lines;
     }

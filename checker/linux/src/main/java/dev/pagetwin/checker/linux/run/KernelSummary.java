@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.export.RunReport;
+import dev.pagetwin.checker.host.Directories;
 import dev.pagetwin.checker.kernel.calls.Capabilities;
 import dev.pagetwin.checker.kernel.calls.Feature;
 import dev.pagetwin.checker.kernel.calls.Promise;
@@ -39,6 +40,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -265,6 +267,7 @@ final class KernelSummary {
 
     /** The judge reports those that have failed. */
     void replayed(List<JobResult.Replayed> results) {
+        Map<String, List<String>> skipped = new TreeMap<>();
         for (JobResult.Replayed one : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
                 .toList()) {
@@ -273,9 +276,13 @@ final class KernelSummary {
             }
             if (one.verdict() == Verdict.SKIP) {
                 unreplayed++;
-                detail(Topic.REPLAYED, "SKIP " + one.name() + ": " + one.message());
+                skipped.computeIfAbsent(
+                                one.message().replaceAll("step \\d+ \\(.*?\\)", "a step"), any -> new ArrayList<>())
+                        .add(Directories.name(Path.of(one.name())));
             }
         }
+        skipped.forEach((reason, names) ->
+                detail(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
     }
 
     /** Names the failures that were excused, by their rules. */
@@ -288,6 +295,9 @@ final class KernelSummary {
             }
         }
         titles.forEach((rule, some) -> line(Topic.KNOWN, String.join(", ", some) + " (" + rule.text() + ")"));
+        if (!titles.isEmpty()) {
+            line(Topic.KNOWN, "no file is written for a known failure");
+        }
     }
 
     /** Failures of the base on programs that the patched kernel passes. */
@@ -308,6 +318,9 @@ final class KernelSummary {
         boolean gaps = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
+        if (gaps && !interrupted && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
+            caveat("the patch is untested");
+        }
         report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), gaps)));
         report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
         report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));

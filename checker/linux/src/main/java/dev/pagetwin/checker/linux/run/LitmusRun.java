@@ -65,7 +65,11 @@ final class LitmusRun {
                 reasons.merge(
                         missing == null
                                 ? "the file is too large for the guest's disk"
-                                : "needs " + missing + ": " + kernel.missing().get(missing),
+                                : "needs " + missing + " (pagetwin's probe: "
+                                        + kernel.missing().get(missing) + ")"
+                                        + (built == null && missing.equals(Feature.FAIL_NTH)
+                                                ? "; --linux can inject them"
+                                                : ""),
                         1L,
                         Long::sum);
             }
@@ -120,12 +124,21 @@ final class LitmusRun {
             run.summary().show(TestResult.of(test.name(), Verdict.SKIP, String.join("; ", skipped)));
             return;
         }
+        int earlier = run.summary().tests().size();
         OutcomeTable table = null;
         try {
             table = sweep(exhaustive, share);
             report(table);
         } finally {
             triage.report(table != null);
+        }
+        Bug bug = triage.newBug();
+        if (bug != null && !triage.withholdsAny() && !run.context().stop().requested()) {
+            String name = KernelFailures.name(bug.finding());
+            run.summary()
+                    .tests()
+                    .subList(earlier, run.summary().tests().size())
+                    .replaceAll(one -> one.name().equals(name) ? debugger.annotate(one, bug.finding()) : one);
         }
         run.findFixed(triage.ofBase());
     }
@@ -190,7 +203,7 @@ final class LitmusRun {
             lines.addAll(KernelCexText.races(
                     bug.finding(), index -> switchIn(bug.finding().program(), index)));
         }
-        lines.addAll(listings(table.examples(), bug));
+        lines.addAll(listings(table.examples()));
         run.summary().show(result(table, bug, claims).withDetail(String.join("\n", lines)));
         claims.stream().filter(claim -> bug == null || claim.isNewFailure()).forEach(run.summary()::add);
         boolean strict = built != null && built.kernels().target().request().noFunctionalChange();
@@ -213,8 +226,8 @@ final class LitmusRun {
                 : List.of();
     }
 
-    /** The kernel log and the trace of one run for each outcome, and of the failing one. */
-    private List<String> listings(List<Program> examples, @Nullable Bug bug) {
+    /** The kernel log and the trace of one run for each outcome. */
+    private List<String> listings(List<Program> examples) {
         if (triage.withholdsAny()) {
             return debugger.withheld().lines().toList();
         }
@@ -224,11 +237,7 @@ final class LitmusRun {
                     "One run with outcome " + (i + 1) + " of " + examples.size(),
                     debugger.listing(List.of(examples.get(i)), null));
         }
-        if (bug != null && !run.context().stop().requested()) {
-            listings.put(
-                    "The failing run, shrunk",
-                    debugger.listing(bug.finding().programs(), bug.finding().failure()));
-        }
+
         listings.values().removeIf(String::isEmpty);
         return listings.entrySet().stream()
                 .map(one -> "  " + one.getKey() + ":\n" + one.getValue())

@@ -47,13 +47,15 @@ record PatchReport(Series series, RunContext context) {
             Path reproducer = file.resolveSibling(test.name() + ".c");
             List<String> body = new ArrayList<>(KernelCexText.lines(cex));
             body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
+            body.addAll(List.of("", "The .cex file follows. pagetwin replay also takes this whole mail instead.", ""));
+            cex.print().lines().forEach(body::add);
             Reproducers.Reproducer chosen = program.get();
             if (context.tryWrite(() -> {
                 Output.write(report, text(lines, body));
                 Output.write(reproducer, chosen.source());
             })) {
                 lines.addAll(List.of("report: " + report, "C reproducer: " + reproducer));
-                lines.addAll(Wrap.words("  ", Output.oneLine(chosen.note()), WIDTH));
+                chosen.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
             }
         }
         return atLine(

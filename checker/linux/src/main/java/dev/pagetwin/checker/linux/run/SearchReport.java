@@ -204,9 +204,9 @@ record SearchReport(
                     : corpus.kernels().compared() ? "bugs of the base" : "known bugs";
             summary.line(
                     triage.allKnown() ? Topic.KNOWN : Topic.FAILED,
-                    whose + " ended " + Phrases.count(failed, "transition")
-                            + (hidden == 0 ? "" : ", " + hidden + " kept private"));
+                    whose + " ended " + Phrases.count(failed, "transition"));
         }
+        leftOut(summary, hidden, "failed transitions in the HTML report, since they may show a security bug");
     }
 
     private static long paths(Stream<Transition> hits) {

@@ -501,6 +501,6 @@ class CoverageGateTest {
         CoverageReport report = measure(kernel);
         assertThat(report.functionsThatRan()).startsWith("f0(), f1(), ").endsWith(", f99()");
         assertThat(GATE.judge(report).message()).isEqualTo("10 changed functions never ran");
-        assertThat(GATE.judge(report).detail()).hasLineCount(12).contains("--run FILE");
+        assertThat(GATE.judge(report).detail()).hasLineCount(12).contains("check --run FILE");
     }
 }

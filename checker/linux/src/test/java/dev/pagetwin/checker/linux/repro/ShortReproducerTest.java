@@ -49,7 +49,8 @@ class ShortReproducerTest {
             return;
         }
         assertThat(ReproducerKernelTest.ROWS)
-                .as("the programs that run on a kernel")
+                .withFailMessage(
+                        "%s has a template, so add a program that calls it to ReproducerKernelTest.ROWS", type.text())
                 .containsPattern("; " + type.text() + "[ ;]");
     }
 

@@ -103,7 +103,7 @@ class KernelSummaryTest {
         assertThat(file)
                 .content()
                 .startsWith(result.lastLine())
-                .contains("lost tags at call 5", "3 files compiled", path + ":29", "old.cex: needs KSM");
+                .contains("lost tags at call 5", "3 files compiled", path + ":29", "(needs KSM): old.cex");
         assertThat(result.json().toString()).contains("3 files compiled", path + ":29");
     }
 
@@ -160,5 +160,15 @@ class KernelSummaryTest {
         KernelSummary summary = new KernelSummary();
         return summary.report(summary.covered(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
                 .written(context, false);
+    }
+
+    @Test
+    void skippedCounterexamplesAreGroupedByReason() {
+        KernelSummary summary = new KernelSummary();
+        summary.replayed(List.of(
+                new JobResult.Replayed("x/a.cex", Verdict.SKIP, "step 1 (pin) races", Code.NONE),
+                new JobResult.Replayed("y/b.cex", Verdict.SKIP, "step 2 (fork) races", Code.NONE)));
+        summary.report(List.of(PASSED), context(), "").written(context(), false);
+        assertThat(out.resolve("pagetwin-report.txt")).content().contains("SKIP 2 (a step races): a.cex, b.cex");
     }
 }
