@@ -104,9 +104,9 @@ class BenchTest(unittest.TestCase):
             with self.subTest(words):
                 self.assertEqual((self.bench(words), self.err.count('\n')), (2, 1), self.err)
 
-    def test_selects_the_sets_that_the_readme_names(self):
+    def test_selects_by_kind_verdict_and_tag(self):
         table = cases.load(bench.HERE / 'cases.toml')
-        for selectors, count in {'mutant,harmful': 76, 'fix': 135, 'fix,tuned': 49, 'tlb,other-thread': 6,
+        for selectors, count in {'mutant,harmful': 76, 'fix': 135, 'fix,tuned': 52, 'tlb,other-thread': 6,
                                  'trial.zswap,FAIL': 1, 'fix.? fix.1': 9}.items():
             self.assertEqual(len(cases.select(table, selectors.split())), count, selectors)
 
