@@ -32,14 +32,19 @@ public record Commands(String program, List<Class<?>> classes) {
     /** The parser for these arguments. It gets only the requested command where possible, as each costs start-up time. */
     public CommandLine parser(Pagetwin root, String... args) {
         CommandLine parser = new CommandLine(root).setCommandName(program);
+        needed(args).forEach(parser::addSubcommand);
+        parser.getSubcommands().values().forEach(OptionGroups::apply);
+        return parser;
+    }
+
+    private List<Class<?>> needed(String... args) {
         for (Class<?> command : classes) {
             boolean needsAll = command == HelpCommand.class || command == CompletionCommand.class;
             if (args.length > 0 && name(command).equals(args[0]) && !needsAll) {
-                return parser.addSubcommand(command);
+                return List.of(command);
             }
         }
-        classes.forEach(parser::addSubcommand);
-        return parser;
+        return classes;
     }
 
     private static String name(Class<?> command) {

@@ -77,7 +77,6 @@ public final class Main {
     private static CommandLine configured(CommandLine line, Pagetwin root) {
         line.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
         line.setUsageHelpWidth(Wrap.WIDTH);
-        line.getSubcommands().values().forEach(OptionGroups::apply);
         line.setParameterExceptionHandler((e, args) -> badUsage(e));
         line.setExecutionExceptionHandler((e, command, parsed) -> failed(root, command, e));
         return line;
