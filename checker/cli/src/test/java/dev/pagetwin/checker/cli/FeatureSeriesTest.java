@@ -171,4 +171,26 @@ class FeatureSeriesTest {
         assertThat(ran.code()).as("%s", ran).isEqualTo(ExitCode.FAIL);
         assertThat(ran.words()).contains("a further search of the base", "WARNING in unrepaired");
     }
+
+    @Test
+    void anAddedLineCountsIfOnlyThoseCallsRunIt() {
+        Ran ran = check("""
+                --- a/mm/far.c
+                +++ b/mm/far.c
+                @@ -6,2 +6 @@
+                -repair();
+                 }
+                --- a/mm/hot.c
+                +++ b/mm/hot.c
+                @@ -6,2 +6,6 @@
+                 repair();
+                +%s
+                +unlock();
+                +/* instruction %d */
+                +rarely();
+                 }
+                """.formatted(seed("reach " + COLD + " on madvise.keeponfork, madvise.keeponfork"), COLD));
+
+        assertThat(ran.words()).contains("a further search of the base", "4 of 4 changed lines ran");
+    }
 }

@@ -198,6 +198,9 @@ public final class FakeVm implements Vm {
     }
 
     private void branch(Answer answer, int index, CallType type, List<SeededBug> striking) {
+        striking.stream()
+                .filter(bug -> bug.effect() == Effect.REACH)
+                .forEach(bug -> answer.send(Protocol.Message.COVERAGE, index, 1L << Integer.SIZE | bug.amount()));
         for (SeededBug bug : kernel.bugs()) {
             if (bug.effect() == Effect.BRANCH
                     && bug.trigger().get(bug.trigger().size() - 1).type() == type) {

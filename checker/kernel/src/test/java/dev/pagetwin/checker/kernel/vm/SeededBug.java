@@ -75,6 +75,8 @@ public record SeededBug(
         LARGE_FOLIOS,
         /** The same, and their PTEs have the contiguous bit. */
         CONTPTE,
+        /** The call runs the instruction whose number is the amount. This is no bug. */
+        REACH,
         /** The type of the call has a changed branch, which is taken only then. This is no bug. */
         BRANCH
     }
