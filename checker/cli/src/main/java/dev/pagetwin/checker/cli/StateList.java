@@ -32,12 +32,19 @@ final class StateList {
     static Catalog constraints() {
         return Catalog.of(
                 Dimension.VALUES,
-                value -> Stream.concat(Stream.of(value + (isDefault(value) ? " (default)" : "")), needs(value))
+                value -> Stream.concat(
+                                Stream.of(value + (isDefault(value) ? " (default)" : ""), value.meaning()),
+                                needs(value))
                         .toList(),
                 value -> Json.object(
-                        "value", value.toString(),
-                        "default", isDefault(value),
-                        "constraints", Json.strings(needs(value).toList())));
+                        "value",
+                        value.toString(),
+                        "meaning",
+                        value.meaning(),
+                        "default",
+                        isDefault(value),
+                        "constraints",
+                        Json.strings(needs(value).toList())));
     }
 
     private static boolean isDefault(Value value) {

@@ -3,13 +3,17 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.kernel.oracle.Runner;
+import dev.pagetwin.checker.kernel.state.Dimension;
 import dev.pagetwin.checker.kernel.vm.FakeKernel;
 import org.junit.jupiter.api.Test;
 
 class StateListTest {
     @Test
-    void listsDefaultsAndConstraints() {
-        assertThat(StateList.constraints().lines()).containsSequence("backing=anon (default)", "  needs file=memfd");
+    void listsDefaultsMeaningsAndConstraints() {
+        assertThat(Dimension.VALUES).noneMatch(value -> value.meaning().isEmpty());
+        assertThat(StateList.constraints().lines())
+                .containsSequence("backing=anon (default)", "  private anonymous memory", "  needs file=memfd")
+                .contains("  uffd-async");
     }
 
     @Test

@@ -52,8 +52,8 @@ public final class Wrap {
         String rest = piece;
         while (rest.length() > room) {
             int space = rest.lastIndexOf(' ', room);
-            int bar = rest.lastIndexOf('|', room - 1);
-            int end = space > 0 ? space : bar > 0 ? bar + 1 : room;
+            int separator = Math.max(rest.lastIndexOf('|', room - 1), rest.lastIndexOf(',', room - 1));
+            int end = space > 0 ? space : separator > 0 ? separator + 1 : room;
             parts.add(rest.substring(0, end));
             rest = rest.substring(end).strip();
         }

@@ -35,6 +35,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             int id,
             int dimension,
             String name,
+            String meaning,
             List<String> settings,
             List<Item> needs,
             List<Item> steps,
@@ -129,7 +130,8 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
         List<Dimension> all = new ArrayList<>();
         List<Value> values = new ArrayList<>();
         for (String line : table.lines().filter(one -> !one.matches("(#.*)?")).toList()) {
-            List<String> words = List.of(line.strip().split(" "));
+            String[] halves = line.strip().split(": ", 2);
+            List<String> words = List.of(halves[0].split(" "));
             List<String> rest = words.subList(1, words.size());
             if (!line.startsWith(" ")) {
                 all.add(new Dimension(words.get(0), rest.contains("page"), rest.contains("rare"), new ArrayList<>()));
@@ -138,6 +140,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
                         values.size(),
                         all.size() - 1,
                         words.get(0),
+                        halves.length > 1 ? halves[1] : "",
                         rest,
                         new ArrayList<>(),
                         new ArrayList<>(),
