@@ -43,7 +43,8 @@ public final class Main {
             err.println("pagetwin: " + writeError);
             err.flush();
         }
-        System.exit(writeError == null ? code : ExitCode.BAD_INPUT);
+        code = writeError == null ? code : ExitCode.BAD_INPUT;
+        System.exit(List.of(args).contains("--bisect") ? ExitCode.forBisect(code) : code);
     }
 
     private static PrintWriter writer(OutputStream to) {

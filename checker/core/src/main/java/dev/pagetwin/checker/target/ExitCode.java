@@ -11,5 +11,17 @@ public final class ExitCode {
     /** Tells {@code git bisect run} that a commit cannot be tested. */
     public static final int BISECT_SKIP = 125;
 
+    /** Stops {@code git bisect run}. */
+    public static final int BISECT_ABORT = 128;
+
     private ExitCode() {}
+
+    /** The code for {@code git bisect run}, which would take an error for a bad commit. */
+    public static int forBisect(int code) {
+        return switch (code) {
+            case BAD_INPUT, INTERNAL -> BISECT_ABORT;
+            case INCONCLUSIVE -> BISECT_SKIP;
+            default -> code;
+        };
+    }
 }

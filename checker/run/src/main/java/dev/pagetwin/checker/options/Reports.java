@@ -31,7 +31,9 @@ public final class Reports {
             description = "Accept the failures listed in FILE. If it does not exist, record them there.")
     private @Nullable Path baseline;
 
-    @Option(names = "--bisect", description = "Exit codes for git bisect run: 0 good, 1 bad, 125 cannot be tested.")
+    @Option(
+            names = "--bisect",
+            description = "Exit codes for git bisect run: 0 good, 1 bad, 125 cannot be tested, 128 stop.")
     private boolean bisect;
 
     @Option(names = "--json", description = "Print results as JSON.")
