@@ -20,11 +20,6 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
-      <source>${project.basedir}/../docs/check-series</source>
-      <outputDirectory>checker/docs</outputDirectory>
-      <fileMode>0755</fileMode>
-    </file>
-    <file>
       <source>${project.build.directory}/${project.build.finalName}-all.jar</source>
       <outputDirectory>lib</outputDirectory>
       <destName>pagetwin.jar</destName>
@@ -32,6 +27,10 @@
     </file>
     <file>
       <source>${project.build.outputDirectory}/META-INF/THIRD-PARTY.txt</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${project.basedir}/src/archive/NOTICE</source>
       <fileMode>0644</fileMode>
     </file>
   </files>
@@ -59,15 +58,30 @@
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
         <include>counterexamples/**</include>
-        <include>findings/**</include>
+        <include>findings/*.md</include>
         <include>impl/*.md</include>
         <include>spec/*.md</include>
       </includes>
       <excludes>
         <exclude>**/target/**</exclude>
+        <exclude>checker/bench/peers/run.sh</exclude>
         <exclude>checker/docs/check-series</exclude>
       </excludes>
       <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/../..</directory>
+      <outputDirectory/>
+      <includes>
+        <include>checker/bench/peers/run.sh</include>
+        <include>checker/docs/check-series</include>
+        <include>findings/**</include>
+      </includes>
+      <excludes>
+        <exclude>findings/*.md</exclude>
+      </excludes>
+      <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
   </fileSets>

@@ -613,7 +613,7 @@ static void warm_up(void)
 	}
 }
 
-/* The README lists what these settings hide. */
+/* Keep checker/docs/limits.md in step with these settings. */
 static void prepare_system(void)
 {
 	static const char *const settings[][2] = {

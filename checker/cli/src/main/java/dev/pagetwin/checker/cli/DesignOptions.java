@@ -56,7 +56,7 @@ public final class DesignOptions {
     @Option(
             names = "--linux",
             paramLabel = "TREE",
-            description = "Build a copy of this kernel tree and test it under QEMU.")
+            description = "The kernel tree. Commands that test a whole kernel build a copy of it.")
     private @Nullable Path linux;
 
     @Option(
@@ -143,8 +143,7 @@ public final class DesignOptions {
             throw new BadInput("--source or --linux with --design: expected one of them");
         }
         if (sources.isEmpty()) {
-            throw new BadInput(
-                    "--linux: found no --source, expected one; only check, explore, replay and shrink take a whole tree");
+            throw new BadInput("--linux: found no --source, expected one; this command builds no kernel");
         }
         try {
             Path series = patch;

@@ -11,6 +11,8 @@ import dev.pagetwin.checker.run.PresetSelection;
 import dev.pagetwin.checker.stop.Unsupported;
 import dev.pagetwin.checker.target.BadInput;
 import dev.pagetwin.checker.target.ExitCode;
+import java.util.Iterator;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,7 +36,11 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Examples:", "  pagetwin list bugs", "  pagetwin list ops --preset tiny-fork"})
 final class ListCommand extends Command {
-    @Parameters(index = "0", paramLabel = "LIST", description = "One of the lists above.")
+    @Parameters(
+            index = "0",
+            paramLabel = "LIST",
+            completionCandidates = Lists.class,
+            description = "One of the lists above.")
     private String list = "";
 
     @Parameters(
@@ -88,9 +94,7 @@ final class ListCommand extends Command {
             case "kernels" -> Catalog.kernels(cache.cache());
             case "builds" -> Catalog.builds(cache.cache());
             default ->
-                throw new BadInput(
-                        "list: found '" + list
-                                + "', expected designs, presets, bugs, ops, calls, states, invariants, promises, kernels or builds");
+                throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
         };
         if (json) {
             print(catalog.json());
@@ -109,6 +113,14 @@ final class ListCommand extends Command {
             throw new Unsupported("INCONCLUSIVE: the kernel crashed with no program running");
         } catch (GuestException e) {
             throw new Unsupported("INCONCLUSIVE: " + e.getMessage());
+        }
+    }
+
+    static final class Lists implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("designs presets bugs ops calls states invariants promises kernels builds".split(" "))
+                    .iterator();
         }
     }
 }

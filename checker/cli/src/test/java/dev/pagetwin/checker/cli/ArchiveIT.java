@@ -99,7 +99,47 @@ class ArchiveIT {
     }
 
     @Test
+    void aJvmThatCannotStartIsNoFail() {
+        assertThat(sh(ExitCode.INTERNAL, "JAVA_TOOL_OPTIONS=-XX:+UseG1GC pagetwin --version 2>&1"))
+                .startsWith("pagetwin: Java does not start")
+                .hasLineCount(1);
+    }
+
+    @Test
+    void runsFromANonAsciiDirectoryInTheCLocale() {
+        sh(
+                0,
+                "d=$(printf '\\303\\251'); trap 'rm -r $d' EXIT; cp -r \"$INSTALLED\" $d; LC_ALL=C $d/bin/pagetwin --version");
+    }
+
+    @Test
+    void anErrorStopsGitBisect() {
+        sh(ExitCode.BISECT_ABORT, "pagetwin replay --linux linux --bisect typo.cex");
+        sh(ExitCode.BISECT_ABORT, "JAVA_HOME=none pagetwin replay --bisect unuse-forgets-restore");
+    }
+
+    @Test
+    void gitBisectFindsTheCommit() {
+        assertThat(sh(0, """
+                git clone -q linux history; cd history
+                git config user.name test; git config user.email test@example.org
+                git commit -q --allow-empty -m before; git cherry-pick series; git commit -q --allow-empty -m after
+                pagetwin check --linux . --patch base..series --out ../found %s || true
+                git bisect start HEAD base
+                git bisect run pagetwin replay --linux . --bisect --no-sandbox ../found/*new_bug*.cex
+                git log -1 --format=%%s bisect/bad
+                """.formatted(OPTIONS))).endsWith("mm: warn\n");
+    }
+
+    @Test
+    void theFindingsCanRun() {
+        assertThat(installed.resolve("findings/in-linux-6.1")).isExecutable();
+    }
+
+    @Test
     void hasLicencesAndCompletion() {
+        assertThat(installed.resolve("NOTICE")).isNotEmptyFile();
+        assertThat(sh(0, "pagetwin completion")).contains("slow-paths", "promises");
         assertThat(installed.resolve("LICENSE")).hasSameBinaryContentAs(CHECKOUT.resolve("LICENSE"));
         assertThat(installed.resolve("THIRD-PARTY.txt")).content().contains("picocli");
         assertThat(installed.resolve("share/bash-completion/completions/pagetwin"))
@@ -154,10 +194,22 @@ class ArchiveIT {
     }
 
     @Test
-    void aMailThreadGivesCiReports() {
+    void anMboxWithoutMessageIdsGivesCiReports() {
+        sh(0, "git -C linux format-patch --stdout base..series >plain.mbox");
+        assertReports("../plain.mbox", "mbox");
+    }
+
+    /** A local mbox stands for the list's archive. */
+    @Test
+    void aMessageIdGivesCiReports() {
         assumeInstalled("b4");
-        sh(0, "git -C linux format-patch --stdout --thread --cover-letter base..series >thread.mbox");
-        assertReports("../thread.mbox", "mail");
+        String id = sh(0, """
+                git -C linux format-patch --stdout --thread --cover-letter base..series >thread.mbox
+                printf '#!/bin/sh\\nexec %s "$@" --use-local-mbox ../thread.mbox' "$(command -v b4)" >b4
+                install b4 bin
+                grep -i -m1 ^message-id thread.mbox
+                """);
+        assertReports(id.split("[<>]")[1], "mail");
     }
 
     private static void assertReports(String series, String out) {

@@ -35,7 +35,7 @@ public final class Output {
             throw new BadInput(directory + ": cannot be written to, " + existing + " is not a directory");
         }
         if (!Files.isWritable(existing)) {
-            throw new BadInput(directory + ": cannot be written to, permission denied");
+            throw new BadInput(directory.toAbsolutePath() + ": cannot be written to, permission denied");
         }
     }
 

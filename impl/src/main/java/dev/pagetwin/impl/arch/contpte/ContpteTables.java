@@ -16,7 +16,7 @@ import java.util.function.IntConsumer;
  * {@code PTE_CONT} in all PTEs or in none.
  *
  * <p>Changing part of a block unfolds it first. Hardware may set the young and dirty bits in any PTE of a block, so
- * reads gather them from all. {@code ContpteTest} and the large folio presets check this.
+ * reads gather them from all. The large folio presets check this.
  *
  * <p>Each accessor includes the TLB flush that its core mm caller would do for the requested PTEs. Any wider flush
  * belongs to the contpte layer.

@@ -79,7 +79,7 @@ public record VmConfig(
     /** Only the boot console prints at once. On Linux 7 a thread serves the regular one, after a program has ended. */
     public static final String CONSOLE = "console=null keep_bootcon";
 
-    /** The README lists what these hide. */
+    /** Keep checker/docs/limits.md in step with these. */
     private static final String COMMAND_LINE =
             CONSOLE + " earlycon loglevel=5 printk.time=0 panic=-1 oops=panic nokaslr"
                     + " cryptomgr.notests audit=0 nowatchdog preempt=full numa_balancing=disable zswap.enabled=0 swiotlb=noforce cma=0"

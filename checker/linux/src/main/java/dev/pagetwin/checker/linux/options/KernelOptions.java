@@ -15,10 +15,12 @@ import dev.pagetwin.checker.target.Output;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -54,9 +56,9 @@ public final class KernelOptions {
     @Option(
             names = "--strategy",
             paramLabel = "NAME",
+            completionCandidates = StrategyNames.class,
             split = ",",
-            description =
-                    "Search a kernel only in this way: breadth-first, replay, fault-injection, races, random or slow-paths. Repeatable.")
+            description = "Search a kernel only in this way: ${COMPLETION-CANDIDATES}. Repeatable.")
     private List<String> strategies = new ArrayList<>();
 
     @Mixin
@@ -146,5 +148,14 @@ public final class KernelOptions {
 
     public boolean given() {
         return !kernel.isEmpty();
+    }
+
+    static final class StrategyNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(Strategy.Name.values())
+                    .map(Strategy.Name::toString)
+                    .iterator();
+        }
     }
 }
