@@ -22,6 +22,9 @@ import dev.pagetwin.checker.kernel.triage.Slice;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.checker.kernel.vm.Vm;
 import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -155,7 +158,9 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             }
             Costs first = transition.cost();
             long difference = first == null ? 0 : first.difference(metric);
-            int index = transition.program().calls().size() + 1;
+            int index = parkKhugepaged(transition.program()).size()
+                    + transition.program().calls().size()
+                    + 1;
             return DISTURBANCES.stream().allMatch(disturbance -> {
                 Trace.Cost now = repeat(tested, transition, transition.program(), disturbance)
                         .outcome()
@@ -178,9 +183,26 @@ public record Comparison(List<Change> changes, List<CostChange> costs, int timed
             return exemption.uses(seen.outcome().monitoring().rules()) > 0;
         }
 
+        /**
+         * A process's first THP wakes khugepaged ({@code __khugepaged_enter}), which then races with the following calls.
+         * After these calls and a sleep, it has made that scan and waits ten seconds for the next. A program that
+         * lets khugepaged run must register by itself.
+         */
+        private List<Call> parkKhugepaged(Program program) {
+            boolean races = program.setup().get(Arg.ORDER) == kernel.pmdOrder()
+                    && program.calls().stream().noneMatch(call -> call.type() == CallType.KHUGEPAGED);
+            String calls = "setup pages=%1$d; mmap len=%1$d; store data=1; munmap len=%1$d";
+            return races
+                    ? Program.parse(calls.formatted(1 << kernel.pmdOrder())).calls()
+                    : List.of();
+        }
+
         private Subject.Observed repeat(Runner runner, Transition transition, Program whole, Disturbance disturbance) {
-            Program delayed = disturbance.delay(whole);
-            Program path = Slice.through(delayed, transition.program().calls().size());
+            List<Call> first = parkKhugepaged(transition.program());
+            Program delayed = new Program(whole.setup(), first)
+                    .then(disturbance.delay(whole).calls());
+            Program path = Slice.through(
+                    delayed, first.size() + transition.program().calls().size());
             Program earlier = disturbance.earlier(whole.setup());
             Subject.Observed seen = new Subject(runner, any -> {}).observe(earlier, path, delayed);
             if (runner == tested && seen.outcome().failure() != null) {

@@ -86,6 +86,18 @@ class ComparisonTest {
                 .allMatch(failed -> failed.ours().get(0).title().equals("WARNING in late"));
     }
 
+    /** The fake khugepaged is parked by a THP that is unmapped before a sleep. */
+    @ParameterizedTest
+    @CsvSource({"fork, true, 0", "fork, false, 1", "khugepaged; fork, true, 1"})
+    void theTimeOfKhugepagedsFirstScanIsNoChange(String calls, boolean byKhugepaged, int changes) {
+        String trigger = " on fork" + (byKhugepaged ? " unless store, munmap, sleep, fork" : "");
+        Comparison comparison = FakeSearch.of("count made_up" + trigger + "; slow 20000" + trigger, "", CallType.FORK)
+                .make(Checks.COMPARE, "folio=pmd; " + calls)
+                .comparison();
+        assertThat(comparison.changes()).hasSize(changes);
+        assertThat(comparison.costs()).hasSize(changes);
+    }
+
     @Test
     void whatADisturbanceEndsIsNoChange() {
         assertThat(compare("undisturbed-count made_up on fork; undisturbed-slow 20000 on fork", "fork"))
