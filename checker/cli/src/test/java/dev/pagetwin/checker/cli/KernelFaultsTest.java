@@ -237,8 +237,10 @@ class KernelFaultsTest {
         StringWriter text = new StringWriter();
         PrintWriter writer = new PrintWriter(text);
         Interrupt interrupt = new Interrupt(writer);
-        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() ->
-                Main.run(Commands.USER, writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")));
+        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
+                () -> Main.run(
+                        Commands.USER, writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")),
+                work -> new Thread(work).start());
         Path pids = cache.resolve("pids");
         while (!code.isDone()
                 && (!Files.exists(pids) || Files.readAllLines(pids).size() < 2)) {
@@ -256,7 +258,8 @@ class KernelFaultsTest {
                 FileChannel.open(cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             lock.lock();
             for (int threads : List.of(1, 2)) {
-                runs.add(CompletableFuture.supplyAsync(() -> check("warn", "--threads", threads, "--seed", 1)));
+                runs.add(CompletableFuture.supplyAsync(
+                        () -> check("warn", "--threads", threads, "--seed", 1), work -> new Thread(work).start()));
             }
             Thread.sleep(2000);
             assertThat(runs).noneMatch(CompletableFuture::isDone);

@@ -70,7 +70,10 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         try (Runner runner = new Runner(listening)) {
             if (Recorder.prepare(runner, programs)) {
                 Vm vm = runner.vm();
-                end = CompletableFuture.runAsync(() -> vm.run(programs.get(programs.size() - 1), hooks))
+                // Not the common pool: on JDK 25 it may have one thread, which Process.onExit() needs.
+                end = CompletableFuture.runAsync(
+                                () -> vm.run(programs.get(programs.size() - 1), hooks),
+                                work -> new Thread(work).start())
                         .thenApply(done -> ended)
                         .exceptionally(e -> String.valueOf(
                                 Objects.requireNonNullElse(e.getCause(), e).getMessage()));

@@ -353,7 +353,9 @@ class KernelBuilderTest {
 
     @Test
     void concurrentBuildsTakeTurnsAndCanBeCleaned() throws IOException {
-        var other = CompletableFuture.supplyAsync(() -> build(patch("mm/a.c", adds("2"))));
+        // Not the common pool: on JDK 25 it may have one thread, which Process.onExit() needs.
+        var other = CompletableFuture.supplyAsync(
+                () -> build(patch("mm/a.c", adds("2"))), work -> new Thread(work).start());
         assertEquals("7", sum(build(patch("mm/a.c", adds("3")))));
         assertEquals("6", sum(other.join()));
         BuildCache cache = new BuildCache(directory);
