@@ -5,6 +5,7 @@ import dev.pagetwin.checker.catalogue.SeededBug;
 import dev.pagetwin.checker.cex.CexException;
 import dev.pagetwin.checker.cex.Counterexample;
 import dev.pagetwin.checker.cex.Counterexamples;
+import dev.pagetwin.checker.cex.Texts;
 import dev.pagetwin.checker.design.AdiDesign;
 import dev.pagetwin.checker.design.ContpteDesign;
 import dev.pagetwin.checker.design.Mte2020Design;
@@ -125,7 +126,8 @@ interface Check {
     private static Killer replay(SeededBug bug, Counterexample cex) {
         Divergence divergence =
                 Twin.run(cex.bounds(), bug.design(), cex.compare(), cex.ops()).divergence();
-        return cex.divergence().equals(divergence) ? Killer.NONE : Killer.REPLAY;
+        // The file abbreviates long values.
+        return divergence != null && cex.divergence().equals(Texts.clean(divergence)) ? Killer.NONE : Killer.REPLAY;
     }
 
     /** A random lockstep test that also periodically tries operations that must be rejected. */
