@@ -1,14 +1,11 @@
 #!/bin/bash
-# contpte.sh [JMH OPTIONS]: 512 pages are forked, unmapped, moved and protected, with contiguous entries off, on, and
-# taken apart page by page, as one table.
-#   JMH OPTIONS: such as -f 1 -wi 3 -i 3 for a quick look. Without: 3 forks of 5 iterations of 0.4 s to warm up and 5 of
-#   0.3 s that count. One thread, serial collector, 512 MB.
-# A time is the median of all single runs of an operation that were timed, so that what else the machine does is seen
-# only by some of them.
-# The pages are mapped by folios of order 4, 16 pages, or by one of order 9; CONT_PTES is 16. Each is a call and the
-# batches that it takes, on a kernel that is restored before; that is not timed. The aligned move is mremap, the one
-# that is a page off mremap-by-one. Times leave out what a TLB costs, as there is none: flushes and entries written are
-# exact, and stand beside them.
+# contpte.sh [JMH OPTIONS]: times fork, munmap, mremap and mprotect of 512 pages with contpte off, on, and unfolded
+# page by page.
+#   JMH OPTIONS: such as -f 1 -wi 3 -i 3 for a quick look. Default: 3 forks, each with 5 warm-up iterations of 0.4 s
+#   and 5 measured iterations of 0.3 s. One thread, serial collector, 512 MB.
+# A time is the median of all samples, which limits the effect of other load. It excludes restoring the kernel.
+# Folios have order 4 or 9, and CONT_PTES is 16. mremap is aligned; mremap-by-one is misaligned by a page.
+# There is no TLB to time, so the table gives exact counts of TLB flushes and PTE writes.
 set -u
 checker=$(cd "$(dirname "$0")/.." && pwd)
 cd "$checker/.." || exit 2

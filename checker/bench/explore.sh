@@ -1,11 +1,11 @@
 #!/bin/bash
-# explore.sh OLD NEW [PAIRS [PRESET:DEPTH...]]: two builds explore the same presets in turns, as one table.
-#   OLD, NEW: what starts each, such as ../before/checker/pagetwin and checker/pagetwin
-#   PAIRS: how often each build explores each preset. Without: 5.
-#   PRESET:DEPTH: how many steps deep. Without: small-unuse, small-range, small-protect and tiny-contpte-swap. Of a short
-#   search most is the virtual machine's compiler, so what a step costs shows only in a deep one.
-# Stops where the two do not count the same states on each level, or steps of an operation. CPU seconds are medians, of
-# whole processes, start-up included; the ratio is the median of the pairs, with the least and the greatest.
+# explore.sh OLD NEW [PAIRS [PRESET:DEPTH...]]: compares the speed of two builds in alternating runs of explore.
+#   OLD, NEW: the launchers, such as ../before/checker/pagetwin and checker/pagetwin
+#   PAIRS: runs of each build on each preset. Default: 5.
+#   PRESET:DEPTH: the depth is in steps. Default: small-unuse, small-range, small-protect and tiny-contpte-swap.
+#   JIT compilation dominates a shallow search, so use a deep one to measure the cost of a step.
+# Stops if the builds differ in states per level or steps per operation. CPU seconds are medians of whole processes,
+# start-up included. The ratio is the median of the pairs, with minimum and maximum.
 set -eu
 if [ $# -lt 2 ]; then
   sed -n '2,8s/^# //p' "$0" >&2

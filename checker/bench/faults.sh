@@ -1,12 +1,11 @@
 #!/bin/bash
-# faults.sh [KILLS [SEED]]: what the world does to a program, as one table: what was tried, how often, and how often
-# nothing was lost.
-#   KILLS: how many random moments for each of hunt, explore, check and bless, and for signals. Without: 100.
-#   SEED: where the moments come from. Without: 1.
-# kill -9: each output is then the old or the new one, byte for byte (of the page of a run, which tells the time, that it
-# is whole), and the next run succeeds and leaves no temporary file. An exploration is resumed and must count the same.
-# Moments are uniform over one and a half of the shortest time that the command takes undisturbed.
-# A full disk is a tmpfs of 64k and a read-only directory one that is mounted so: both want root; without, they are skipped.
+# faults.sh [KILLS [SEED]]: injects failures into pagetwin itself, and counts the runs that lose no data.
+#   KILLS: the number of kills for each of hunt, explore, check and bless, and for signals. Default: 100.
+#   SEED: the random seed for the kill times. Default: 1.
+# After kill -9, each output must equal the old or the new one. An HTML report contains times, so it need only be
+# complete. The next run must succeed and leave no temporary file. A resumed exploration must give the same counts.
+# Kill times are uniform over 1.5 times the command's shortest run time.
+# The full disk (a tmpfs of 64k) and the read-only mount need root, and are skipped otherwise.
 set -u
 kills=${1:-100}
 RANDOM=${2:-1}

@@ -1,22 +1,20 @@
 #!/bin/bash
-# full-size.sh [JMH OPTIONS]: nine paths over all pages of a process of 1 GiB, by the reference implementation, by a
-# plain version with a HashMap for everything, by bare loops over arrays that ask nothing (the floor of any version with
-# arrays), and, over 64 pages, by the specification; as one table.
-#   JMH OPTIONS: such as -p path=fork for a part. Without: one fork a row, 6 runs to warm up and 9 that count, 3 GB.
-# A tenth of the pages is tagged, with tags that change every 8 granules. Pages of a fresh process were touched in
-# order, those of an aged one at random, and so are their frames, slots and, in the plain version, objects. A time is the
-# median of the runs that count.
-# Before, all four take each path over 40 pages, and what is left is compared. The last column is what the kernel
-# allocates.
+# full-size.sh [JMH OPTIONS]: times nine kernel paths over a process of 1 GiB. Compares the reference implementation,
+# a plain version with HashMaps, unchecked loops over arrays (a lower bound), and the specification over 64 pages.
+#   JMH OPTIONS: such as -p path=fork. Default: one fork for each row, 6 warm-up runs, 9 measured runs, 3 GB.
+# A tenth of the pages are tagged, with tags that change every 8 granules. A fresh process faulted its pages in order.
+# An aged process faulted them at random, which scatters its frames, swap slots and heap objects.
+# A time is the median of the measured runs. The last column is the memory that the kernel allocates.
+# First, all four versions run each path over 40 pages, and their final states are compared.
 #
-# full-size.sh growth [GIB [FILE]]: fork and exit of a process with all of the memory, and swapoff of a quarter of it,
-# from 1 GiB to GIB (64 if not given); as a table, and as a plot in FILE (growth.svg if not given).
+# full-size.sh growth [GIB [FILE]]: times fork and exit of a process that owns all memory, and swapoff of a quarter
+# of it, from 1 GiB to GIB (default: 64). Prints a table and plots it in FILE (default: growth.svg).
 #
-# full-size.sh where [PATH...]: in which methods the time of these paths goes, beside what this machine's memory can do.
+# full-size.sh where [PATH...]: profiles these paths by method, and measures the machine's memory for comparison.
 set -u
 case "${1:-}" in
   -h | --help)
-    sed -n '2,17s/^# \{0,1\}//p' "$0"
+    sed -n '2,13s/^# \{0,1\}//p' "$0"
     exit 0
     ;;
 esac

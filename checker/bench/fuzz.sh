@@ -1,12 +1,12 @@
 #!/bin/bash
-# fuzz.sh [TARGET...] [RUNS]: hands every reader of the tool inputs that a fuzzer made, guided by what they reach in it.
-#   TARGET: such as cex or checkpoint; all of them without. RUNS: inputs for each, 1000000 without.
-# Starts from the committed inputs (checker/cli/src/test/resources/fuzz) and from what the tool itself writes. A crash ends
-# its target; the input is then beside the log, and "fuzz.sh crash TARGET FILE" commits it, for the tests to replay.
-# "fuzz.sh keep TARGET..." puts the smallest inputs that reached something new the last time in place of the committed ones.
-# KEEP=yes goes on with the inputs of the last time. One thread, 1 GB of heap; nothing is executed and nothing written
-# but below checker/cli/target/fuzz and, while it runs, one directory in memory.
-# How long an input may take is the harness's to say, in time of the processor; the fuzzer itself gives up after 300 s.
+# fuzz.sh [TARGET...] [RUNS]: coverage-guided fuzzing of pagetwin's parsers.
+#   TARGET: such as cex or checkpoint. Default: all. RUNS: inputs for each target. Default: 1000000.
+# The seed corpus is checker/cli/src/test/resources/fuzz and pagetwin's own output. A crash stops its target and saves
+# the input beside the log. "fuzz.sh crash TARGET FILE" adds it to the corpus, which the tests replay.
+# "fuzz.sh keep TARGET..." replaces the committed corpus with the last run's smallest inputs that added coverage.
+# KEEP=yes resumes from the last run's corpus. One thread, 1 GB of heap. Inputs are never executed. Writes only to
+# checker/cli/target/fuzz and one temporary directory in memory.
+# The harness limits the CPU time of an input; the fuzzer's own timeout is 300 s.
 set -u
 checker=$(cd "$(dirname "$0")/.." && pwd)
 cd "$checker/.." || exit 2

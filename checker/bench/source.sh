@@ -1,9 +1,9 @@
 #!/bin/bash
-# source.sh TREE [ROUNDS]: what it costs that a design is the kernel's own C, beside the same design in Java.
+# source.sh TREE [ROUNDS]: compares the cost of a design in the kernel's C with the same design in Java.
 #   TREE: Linux 6.12, as from `pagetwin setup --tree`.
-#   ROUNDS: how often each is run, by turns. Without: 3. The median counts.
-#   PAGETWIN: the program. Without: checker/pagetwin.
-# CPU seconds of whole processes, so that starting and compiling count for the C. Last, the time from nothing to a verdict.
+#   ROUNDS: alternating runs of each; the median is reported. Default: 3.
+#   PAGETWIN: the launcher. Default: checker/pagetwin.
+# CPU seconds are of whole processes, start-up and compilation included. The last figure is a cold run to a verdict.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 (($# > 0)) || { echo "source.sh: found no argument, expected TREE [ROUNDS]" >&2; exit 2; }
