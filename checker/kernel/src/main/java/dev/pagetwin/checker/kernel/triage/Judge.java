@@ -165,6 +165,9 @@ public final class Judge {
                     ? new Unconfirmed(finding, Reason.MORE_ERROR_PATHS)
                     : new Known(finding, Rule.OTHER_TIMING);
         }
+        if (failsWithOtherFrames(unpatched, cut, readings)) {
+            return known(finding, Rule.OTHER_FRAMES);
+        }
         if (familiar && otherSettings(cut).anyMatch(other -> excuses(unpatched, other))) {
             return known(finding, Rule.OTHER_SETTINGS);
         }
@@ -191,8 +194,12 @@ public final class Judge {
 
     /** The same failure at the same call. Of a leak, at least as much: a smaller one hides nothing. */
     private static boolean failsAlike(Runner runner, Finding finding) {
+        return failsAlike(runner, finding, Runner.FEW_LEAK_READINGS);
+    }
+
+    private static boolean failsAlike(Runner runner, Finding finding, int readings) {
         Failure ours = finding.failure();
-        Finding same = finding.in(finding.runOn(runner, Runner.FEW_LEAK_READINGS));
+        Finding same = finding.in(finding.runOn(runner, readings));
         return same != null
                 && same.failure().call() == ours.call()
                 && same.failure().amount() >= ours.amount()
@@ -217,6 +224,15 @@ public final class Judge {
                 .anyMatch(theirs -> ours.kind() == Failure.Kind.LEAK
                         ? theirs.sameAs(ours) && theirs.amount() == ours.amount()
                         : failsToo(ours, theirs));
+    }
+
+    /** Not for a leak: the added program could fill a cache, which a few readings cannot tell from one. */
+    private boolean failsWithOtherFrames(Runner unpatched, Finding finding, int readings) {
+        long limit = unpatched.cost() + Timing.BUDGET;
+        return finding.failure().kind() != Failure.Kind.LEAK
+                && Disturbance.SWEEP.stream()
+                        .takeWhile(any -> unpatched.cost() < limit && !stop.requested())
+                        .anyMatch(disturbance -> failsAlike(unpatched, disturbance.applyTo(finding), readings));
     }
 
     /** With other settings the base fails alike, and the patch adds nothing to its leak. */

@@ -25,7 +25,7 @@ public sealed interface Judgement {
         BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
         /** Any patch moves the window of a race, and may add or remove allocations. */
         OTHER_TIMING("the base fails too with another delay or fail-nth"),
-        /** Only for a call whose outcome differs from the base's. */
+        /** Any patch changes which page frames a program gets, and so what stale memory holds. */
         OTHER_FRAMES("the base has the same outcome at another time or with other page frames"),
         /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
         OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings"),

@@ -10,17 +10,12 @@ import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
 public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
-    /** They span a timer tick, and a batch of the per-CPU page lists. */
-    private static final List<Disturbance> DISTURBANCES = IntStream.rangeClosed(1, 24)
-            .mapToObj(i -> new Disturbance(170 * i, 3 * i))
-            .toList();
     /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
-    private static final int REPEATS = DISTURBANCES.size() / 4;
+    private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
     /** Null if the program has none. The later calls are left out, since they may show a bug of the base. */
     public @Nullable Finding in(List<Program> earlier, Program program) {
@@ -47,16 +42,15 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
 
     private Judgement confirm(Finding finding) {
         List<Finding> repeats = new ArrayList<>();
-        for (Disturbance disturbance : DISTURBANCES) {
+        for (Disturbance disturbance : Disturbance.SWEEP) {
             if (stop.requested()) {
                 return new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED);
             }
-            List<Program> earlier = new ArrayList<>(finding.earlier());
-            earlier.add(disturbance.earlier(finding.program().setup()));
-            Program program = disturbance.delay(finding.program());
+            Finding disturbed = disturbance.applyTo(finding);
+            List<Program> earlier = disturbed.earlier();
+            Program program = disturbed.program();
             Outcome theirs = base.run(earlier, program, false);
-            if (Regression.shownBy(
-                    theirs, finding.failure().at(finding.failure().call() + 1))) {
+            if (Regression.shownBy(theirs, disturbed.failure())) {
                 return new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             }
             Failure failure =

@@ -24,7 +24,7 @@ public final class Timing {
     private static final int NEAR = 16;
 
     /** In calls. It covers the races of a shrunk program, and only the last few of a long one. */
-    private static final int BUDGET = 30_000;
+    static final int BUDGET = 30_000;
 
     /** How far all calls are moved together: in allocations, and in steps of instructions. */
     private static final int MAX_COMMON_ALLOCATIONS = 3;

@@ -87,6 +87,9 @@ class JudgeTest {
             OTHER_TIMING   | panic f on madvise.pageout race=1  | panic old_name on madvise.pageout race=1; shift 1
             OTHER_TIMING   | lost-data on madvise.pageout race=1, read | wrong-data on madvise.pageout race=1, read; shift 1
             OTHER_TIMING   | warning f on madvise.pageout race=1, munmap fail-nth=3 | warning f on madvise.pageout race=1, munmap fail-nth=3; shift 1
+            OTHER_FRAMES   | lost-data on mlock, read           | lost-data on mlock, read after store len=30
+            OTHER_FRAMES   | warning f on mlock                 | warning f on sleep wait=3400, mlock
+            OTHER_FRAMES   | late-warning f on mlock            | late-warning f on mlock after store len=30
             SAME_ON_BASE   | leak pages on mlock                | leak pages on mlock; wrong-result on mmap
             """)
     void excusesABugOfTheBaseByANamedRule(Rule rule, String patched, String base) {
@@ -105,6 +108,9 @@ class JudgeTest {
             the base crashes later    | lost-data on load; panic f on munmap              | panic f on munmap
             only the patch crashes    | wrong-result on mlock; panic g on munlock         | wrong-result on mlock
             the base lacks the call   | warning f on madvise.guard-install                | wrong-result on madvise.guard-install
+            other frames, other bug   | warning f on mlock                                | warning g on mlock after store len=30
+            other frames, other call  | wrong-result on mlock, munlock                    | wrong-result on mlock after store len=30
+            other frames, a leak      | leak pages on mlock                               | leak pages on mlock after store len=30
             its setting was not asked | warning f on mlock                                | warning f on setup zswap=yes, mlock
             """)
     void blamesThePatch(String although, String patched, String base) {
