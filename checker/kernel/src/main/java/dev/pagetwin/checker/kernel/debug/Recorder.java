@@ -69,6 +69,11 @@ public final class Recorder {
 
     /** Records the last of these programs. {@code traced} are some of its {@link #functions}. */
     public Recording record(List<Program> programs, Set<Integer> traced) {
+        return record(programs, traced, Set.of());
+    }
+
+    /** The same, without the {@code hidden} functions and all that they call. */
+    public Recording record(List<Program> programs, Set<Integer> traced, Set<Integer> hidden) {
         Program last = programs.get(programs.size() - 1);
         if (!prepare(runner, programs)) {
             return new Recording(last, List.of(), Map.of());
@@ -78,15 +83,15 @@ public final class Recorder {
         Trace trace = runner.vm().run(last, new Hooks(points));
         Map<Integer, List<List<String>>> stacks = new HashMap<>();
         for (Hooks.Entry entry : trace.entries()) {
-            List<String> stack =
-                    stack(entry, traced, last.calls().get(entry.call() - 1).type());
+            List<String> stack = stack(
+                    entry, traced, hidden, last.calls().get(entry.call() - 1).type());
             stacks.computeIfAbsent(entry.call(), any -> new ArrayList<>()).add(stack);
         }
         return new Recording(last, trace.log(), stacks);
     }
 
     /** Empty if the entry says nothing about the call. */
-    private List<String> stack(Hooks.Entry entry, Set<Integer> traced, CallType call) {
+    private List<String> stack(Hooks.Entry entry, Set<Integer> traced, Set<Integer> hidden, CallType call) {
         List<String> stack = new ArrayList<>();
         boolean interrupt = false;
         for (int i = 0; i < entry.stack().length && !interrupt; i++) {
@@ -95,6 +100,9 @@ public final class Recorder {
             String name = function == null ? "" : function.getValue();
             // A system call's faults from user mode are on the executor's own pages.
             if (HIDDEN.contains(name) || name.equals("el0_da") && !call.access() && call != CallType.MEMORY_HOG) {
+                return List.of();
+            }
+            if (function != null && hidden.contains(function.getKey())) {
                 return List.of();
             }
             interrupt = INTERRUPTS.contains(name);

@@ -8,9 +8,11 @@ import dev.pagetwin.checker.kernel.vm.SnapshotTest;
 import dev.pagetwin.checker.kernel.vm.Trace;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +49,20 @@ class RecorderTest {
                     .isLessThan(plain.completion(3).end());
             assertThat(hooked.completion(4)).isEqualTo(plain.completion(4));
             assertThat(hooked.instructions()).isEqualTo(plain.instructions());
+        }
+    }
+
+    @Test
+    void leavesOutWhatAHiddenFunctionCalls() {
+        List<Program> programs = List.of(Program.parse("setup; mmap; store data=1; madvise.pageout"));
+        try (Runner runner = new Runner(SnapshotTest.stock("6.12"))) {
+            runner.reset(programs.get(0).setup());
+            Recorder recorder = new Recorder(runner);
+            Set<Integer> hidden =
+                    recorder.points(Map.of("try_to_unmap", Hooks.Kind.ENTRY)).keySet();
+            Recording recording = recorder.record(programs, recorder.functions(programs), hidden);
+            assertThat(callsThatEnter("shrink_folio_list", recording)).containsExactly(3);
+            assertThat(callsThatEnter("try_to_unmap_one", recording)).isEmpty();
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs a program again after its verdict, for the kernel log, {@code --trace} and {@code --gdb}. */
@@ -31,6 +32,9 @@ final class Debugger {
     private static final Pattern NOISE = Pattern.compile(
             ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
                     + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
+
+    /** Any patch changes when a slab runs out, so what a refill calls in other files is noise too. */
+    private static final String SLAB_ALLOCATOR = "mm/slub.c";
 
     private final KernelRun run;
     private final DebugRequest request;
@@ -86,15 +90,24 @@ final class Debugger {
     private Recording record(Recorder recorder, Function<BuiltSeries, Build> kernel, List<Program> programs) {
         Set<Integer> functions = request.trace() ? recorder.functions(programs) : Set.of();
         BuiltSeries tree = built;
-        if (tree != null && !functions.isEmpty()) {
-            functions = Set.copyOf(traced(tree, kernel.apply(tree), functions).keySet());
+        if (tree == null || functions.isEmpty()) {
+            return recorder.record(programs, functions);
         }
-        return recorder.record(programs, functions);
+        Map<Integer, String> files = files(tree, kernel.apply(tree), functions);
+        Set<Integer> traced = Set.copyOf(traced(tree, files).keySet());
+        Set<Integer> hidden = functions.stream()
+                .filter(function -> SLAB_ALLOCATOR.equals(files.get(function)) && !traced.contains(function))
+                .collect(Collectors.toSet());
+        return recorder.record(programs, traced, hidden);
+    }
+
+    private static Map<Integer, String> files(BuiltSeries tree, Build kernel, Set<Integer> functions) {
+        return new Stacks(kernel, tree.target().setup().toolchain()).files(functions);
     }
 
     /** Those of some functions that a trace shows, with their files. */
-    private static Map<Integer, String> traced(BuiltSeries tree, Build kernel, Set<Integer> functions) {
-        Map<Integer, String> files = new Stacks(kernel, tree.target().setup().toolchain()).files(functions);
+    private static Map<Integer, String> traced(BuiltSeries tree, Map<Integer, String> all) {
+        Map<Integer, String> files = new HashMap<>(all);
         Predicate<String> shown =
                 MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
         files.values().removeIf(file -> !tree.changedFiles().contains(file) && !shown.test(file));
@@ -131,7 +144,7 @@ final class Debugger {
             return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
         }
         List<Path> files = gdb.files().isEmpty()
-                ? traced(tree, tree.patched(), functions).values().stream()
+                ? traced(tree, files(tree, tree.patched(), functions)).values().stream()
                         .filter(file -> file.endsWith(".c"))
                         .distinct()
                         .map(Path::of)
