@@ -28,8 +28,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.proc>none</maven.compiler.proc>
 
+    <apiguardian.version>1.1.2</apiguardian.version>
     <archunit.version>1.5.1</archunit.version>
     <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
@@ -66,24 +66,20 @@
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
+    <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <license-plugin.version>2.7.1</license-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <site-plugin.version>3.22.0</site-plugin.version>
+    <source-plugin.version>3.4.0</source-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
 
-    <!-- Starts an expression that holds another, which Maven cannot nest. -->
-    <dollar>$</dollar>
-
     <lint>-Xlint:all,-processing,-options</lint>
+    <archive.skip>false</archive.skip>
 
-    <!-- Whether jars name what they need, and where it is on this machine. -->
-    <launcher.classpath>false</launcher.classpath>
-    <!-- The launcher keeps such jars apart, since the jar plugin would take them for up to date. -->
-    <jar.directory>${project.build.directory}</jar.directory>
-    <!-- The all-in-one jars, and the release archive that holds one. -->
-    <shade.skip>false</shade.skip>
+    <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
+    <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -106,13 +102,77 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.checkerframework</groupId>
-        <artifactId>checker-qual</artifactId>
-        <version>${checkerframework.version}</version>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-model</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-jqwik</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-csource</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-linux</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-model</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-jqwik</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-linux</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.pagetwin</groupId>
+        <artifactId>pagetwin-cli</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.openjdk.jmh</groupId>
+        <artifactId>jmh-core</artifactId>
+        <version>${jmh.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apiguardian</groupId>
+        <artifactId>apiguardian-api</artifactId>
+        <version>${apiguardian.version}</version>
       </dependency>
       <dependency>
         <groupId>org.checkerframework</groupId>
-        <artifactId>checker</artifactId>
+        <artifactId>checker-qual</artifactId>
         <version>${checkerframework.version}</version>
       </dependency>
       <dependency>
@@ -296,47 +356,27 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
           <configuration>
-            <outputDirectory>${jar.directory}</outputDirectory>
             <archive>
               <manifest>
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-                <!-- For the launcher, which asks where the jars are. -->
-                <addClasspath>${launcher.classpath}</addClasspath>
-                <classpathPrefix>${session.localRepository.basedir}/</classpathPrefix>
-                <classpathLayoutType>repository</classpathLayoutType>
               </manifest>
             </archive>
           </configuration>
-          <!-- Other modules use the fixtures, and dev runs the tests. -->
-          <executions>
-            <execution>
-              <id>tests</id>
-              <goals>
-                <goal>test-jar</goal>
-              </goals>
-              <configuration>
-                <!-- Maven resolves test dependencies even with maven.test.skip. -->
-                <skip>false</skip>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- A module leaves its tests to dev if dev is part of this build, and else runs them itself. Each JVM would
-              compile the specification and the checker again, which takes longer than most modules' tests. -->
-            <skip>${dollar}{session.projectMap(dev.pagetwin:pagetwin-dev:${project.version}).properties(runsAllTests)}</skip>
-            <!-- Most tests end before more inlining pays. Nearly all objects die young. A long run collects
-              garbage at each save, only to report its heap. -->
+            <!-- Most tests end before more inlining pays. Nearly all objects die young. -->
             <argLine>-Duser.language=en -Dfile.encoding=UTF-8
               -XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
-              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
-              -XX:+DisableExplicitGC</argLine>
+              -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off</argLine>
+            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>
+              <!-- Silences the warning that ArchUnit has no logger. -->
+              <slf4j.internal.verbosity>ERROR</slf4j.internal.verbosity>
             </systemPropertyVariables>
             <properties>
               <configurationParameters>
@@ -417,7 +457,7 @@
                 <dependency>dev.pagetwin:*</dependency>
               </ignoredDependencies>
               <ignoredNonTestScopedDependencies>
-                <!-- Needed at run time through core, even where only tests name them. -->
+                <!-- Needed at run time through other modules, even where only tests name them. -->
                 <dependency>dev.pagetwin:*</dependency>
                 <dependency>com.google.code.gson:gson</dependency>
               </ignoredNonTestScopedDependencies>
@@ -433,7 +473,6 @@
                 <dependency>com.tngtech.archunit:archunit</dependency>
                 <dependency>org.jsoup:jsoup</dependency>
                 <dependency>org.junit.platform:junit-platform-launcher</dependency>
-                <dependency>org.checkerframework:checker</dependency>
                 <!-- Writes the man pages during the build. -->
                 <dependency>info.picocli:picocli-codegen</dependency>
                 <!-- Used by profiles, as a script and as a program. -->
@@ -482,29 +521,128 @@
 
   <profiles>
     <profile>
-      <!-- Installs what others depend on; no tests, no rules: mvn -B -Pquick install -->
+      <!-- Adds the Checker Framework, the larger searches, and the sources and javadoc jars: mvn -B verify -Pfull -->
+      <id>full</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>nightly,qemu,tree,browser</excludedGroups>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-compile</id>
+                  <configuration>
+                    <fork>true</fork>
+                    <annotationProcessorPaths>
+                      <path>
+                        <groupId>org.checkerframework</groupId>
+                        <artifactId>checker</artifactId>
+                        <version>${checkerframework.version}</version>
+                      </path>
+                    </annotationProcessorPaths>
+                    <annotationProcessors>
+                      <annotationProcessor>org.checkerframework.checker.nullness.NullnessChecker</annotationProcessor>
+                    </annotationProcessors>
+                    <compilerArgs combine.children="append">
+                      <!-- Map.get may always return null. The analysis of keys would trust one that was removed. -->
+                      <arg>-AKeyForSubchecker_skipDefs=.*</arg>
+                      <!-- A busy machine must not cause a warning. -->
+                      <arg>-AslowTypecheckingSeconds=3600</arg>
+                      <arg>-J-XX:+UseSerialGC</arg>
+                      <arg>-J-XX:TieredStopAtLevel=1</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>${source-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>${javadoc-plugin.version}</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <excludePackageNames>*.jmh_generated</excludePackageNames>
+              <quiet>true</quiet>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Only the jars: mvn -B -Pquick install -->
       <id>quick</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <mdep.analyze.skip>true</mdep.analyze.skip>
         <cyclonedx.skip>true</cyclonedx.skip>
         <license.skipAddThirdParty>true</license.skipAddThirdParty>
-        <shade.skip>true</shade.skip>
+        <archive.skip>true</archive.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>
-      <!-- The engine on Apache Spark, with its tests: mvn -B verify -Pspark -->
-      <id>spark</id>
-      <modules>
-        <module>checker/spark</module>
-      </modules>
+      <!-- Only the longest searches: mvn -B test -Pnightly -->
+      <id>nightly</id>
+      <properties>
+        <groups>nightly</groups>
+        <excludedGroups/>
+      </properties>
     </profile>
     <profile>
-      <!-- What the oracle sees of thousands of small changes, instead of the tests: mvn -B verify -Pmutation -->
-      <id>mutation</id>
+      <!-- Only the tests that boot a kernel or read its source tree: mvn -B test -Pkernel -->
+      <id>kernel</id>
       <properties>
-        <skipTests>true</skipTests>
+        <groups>qemu,tree</groups>
+        <excludedGroups/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Only the tests that open HTML reports in Chromium: mvn -B test -Pbrowser -->
+      <id>browser</id>
+      <properties>
+        <groups>browser</groups>
+        <excludedGroups/>
       </properties>
     </profile>
   </profiles>

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # The part of the launcher that only a checkout has. Sets $jar, and builds it if it is older than the sources.
-# Through the link dev/pagetwin-dev that is the maintainers' program, which has more commands.
 # With --engine spark it runs what "mvn -B -Pspark -DskipTests package" has built, if that is there.
 
 # What was built with Spark stands beside it, and Spark's own jars are where a file says.
@@ -14,49 +13,30 @@ for argument in "$@"; do
   previous=$argument
 done
 
-modules=(spec impl checker/{core,models,wasm,kernel,report,run,linux,cli})
-main=dev.pagetwin.checker.cli.Main
-run=$root/checker/target/run
-if [[ -n "$dev" ]]; then
-  modules+=(checker/dev)
-  main=dev.pagetwin.checker.dev.DevMain
-  run=$root/checker/dev/target/run
+module=checker/cli
+jar=$root/$module/target/pagetwin.jar
+if [[ -n "$profile" ]]; then
+  module=checker/spark
+  jar=$root/$module/target/pagetwin-spark.jar
 fi
 
-version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$root/pom.xml")
-jar=$run/pagetwin.jar
-[[ -z "$profile" ]] || jar=$root/checker/spark/target/pagetwin-spark-$version-all.jar
-
 # Directories count too, so that a deleted or renamed file is noticed. Tests do not: they are not in the jar.
+# A Maven that was killed may have left half a jar, which Java cannot open.
 is_stale() {
-  local newer module sources=("$root"/{,checker/}pom.xml)
-  [[ -f "$jar" ]] || return 0
-  for module in "${modules[@]}" ${profile:+checker/spark}; do sources+=("$root/$module"/{pom.xml,src/main}); done
-  newer=$(find "${sources[@]}" -newer "$jar" -print 2>/dev/null)
-  [[ -n "$newer" ]]
+  [[ ! -f "$jar" || -n $(find "$root"/{.,spec,impl,checker,checker/*}/{pom.xml,src/main} -newer "$jar" \
+    ! -path "$root/checker/example/*" -print -quit 2>/dev/null) ]] ||
+    ! "$java" "${quick[@]}" --dry-run -jar "$jar" &>/dev/null
 }
 
-# Compiles, and nothing else: proofs, tests and rules belong to mvn verify. The jar gets the date of the file named, the
-# start of the build, so that a source edited meanwhile is newer.
+# The jar gets the date of the file named, the start of the build, so that a source edited meanwhile is newer.
 make_jar() {
-  local maven=org.apache.maven.plugins:maven module jars=() parts=$((${#modules[@]} + 3))
   # Without it some Mavens end with escape characters.
   export MAVEN_OPTS="${MAVEN_OPTS:-} -Djansi.noreset=true"
   # Java takes the home directory from the passwd file, where a container's user may have none.
   [[ ${HOME:-} == /* && $HOME != *[[:space:]]* ]] && MAVEN_OPTS="-Duser.home=$HOME $MAVEN_OPTS"
-  if [[ -n "$profile" ]]; then
-    mvn -B -DskipTests "$profile" package && touch -r "$1" "$jar"
-    return
-  fi
-  mvn -B -pl "${modules[${#modules[@]} - 1]}" -am -Dlauncher.classpath=true -Djar.directory=target/launcher -Dlint=-Xlint:none \
-    "$maven-resources-plugin:resources" "$maven-compiler-plugin:compile" "$maven-jar-plugin:jar" || return
-  echo "[INFO] Building pagetwin jar [$parts/$parts]"
-  rm -rf "$run"
-  mkdir -p "$run"
-  for module in "${modules[@]}"; do jars+=("$root/$module/target/launcher/pagetwin-${module##*/}-$version.jar"); done
-  "$java" "${quick[@]}" -cp "$root/checker/cli/target/classes" dev.pagetwin.checker.cli.RunJar \
-    "$run/new.jar" "$main" "${jars[@]}" &&
-    touch -r "$1" "$run/new.jar" && mv "$run/new.jar" "$run/pagetwin.jar"
+  # Maven would overwrite the jar under a pagetwin that still runs.
+  rm -f "$jar"
+  mvn -B -Pquick '-P!full' ${profile:+"$profile"} -pl "$module" -am package && touch -r "$1" "$jar"
 }
 
 # Tells how far the build is whenever that changes, and every four seconds.
@@ -127,5 +107,5 @@ if [[ -n "$profile" ]]; then
   if [[ -r $huge && $(<$huge) != *"[never]"* ]]; then tuning+=(-XX:+UseTransparentHugePages); fi
   # shellcheck disable=SC2086 # the options are separated by spaces
   exec "$java" "${tuning[@]}" "${opens[@]/%/=ALL-UNNAMED}" "-Dpagetwin.root=$root" ${PAGETWIN_JAVA_OPTS:-} \
-    -cp "$jar:${dev:+$root/checker/dev/target/classes:}$(<"$spark_classpath")" "$main" "$@"
+    -cp "$jar:$(<"$spark_classpath")" dev.pagetwin.checker.cli.Main "$@"
 fi

@@ -15,15 +15,13 @@
   <description>Parent of the checker modules; see docs/internals.md.</description>
 
   <modules>
-    <module>core</module>
-    <module>models</module>
-    <module>wasm</module>
-    <module>kernel</module>
-    <module>report</module>
-    <module>run</module>
+    <module>common</module>
+    <module>model</module>
+    <module>jqwik</module>
+    <module>csource</module>
     <module>linux</module>
     <module>cli</module>
-    <module>dev</module>
+    <module>bench</module>
   </modules>
 
   <build>
@@ -47,10 +45,7 @@
                 <goal>shade</goal>
               </goals>
               <configuration>
-                <skip>${shade.skip}</skip>
                 <createDependencyReducedPom>false</createDependencyReducedPom>
-                <shadedArtifactAttached>true</shadedArtifactAttached>
-                <shadedClassifierName>all</shadedClassifierName>
                 <transformers>
                   <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                     <mainClass>dev.pagetwin.checker.cli.Main</mainClass>
@@ -106,91 +101,15 @@
         </plugin>
       </plugins>
     </pluginManagement>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <runOrder>alphabetical</runOrder>
-          <systemPropertyVariables>
-            <!-- Silences the warning that ArchUnit has no logger. -->
-            <slf4j.internal.verbosity>ERROR</slf4j.internal.verbosity>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-    </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Longer searches: mvn -B verify -Plong -->
-      <id>long</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <forkCount>2</forkCount>
-              <includes>
-                <include>**/*Large.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Opens pages in a browser; wants chromium on PATH: mvn -B verify -Pbrowser -->
-      <id>browser</id>
-      <dependencies>
-        <dependency>
-          <groupId>com.deque.html.axe-core</groupId>
-          <artifactId>selenium</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <includes>
-                <include>**/*InBrowser.java</include>
-              </includes>
-              <systemPropertyVariables>
-                <pagetwin.browser>chromium</pagetwin.browser>
-                <pagetwin.screenshots>${project.build.directory}/screenshots</pagetwin.screenshots>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Boots real kernels: mvn -B verify -Pkernel -->
-      <id>kernel</id>
-      <properties>
-        <!-- Empty: where pagetwin setup puts it. -->
-        <pagetwin.kernel.cache/>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <forkCount>2</forkCount>
-              <includes>
-                <include>**/kernel/**/*Test.java</include>
-                <include>**/KernelFilesTest.java</include>
-                <include>**/StockKernelTest.java</include>
-              </includes>
-              <systemPropertyVariables>
-                <pagetwin.kernel>true</pagetwin.kernel>
-                <pagetwin.kernel.cache>${pagetwin.kernel.cache}</pagetwin.kernel.cache>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <!-- Adds the cluster engine, which needs a large download: mvn -B verify -Pspark -->
+      <id>spark</id>
+      <modules>
+        <module>spark</module>
+      </modules>
     </profile>
   </profiles>
 </project>

@@ -27,4 +27,45 @@
       <artifactId>eclipse-collections</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- Also proves that page frame, virtual page and swap slot numbers are never mixed up. -->
+      <id>full</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>dev.pagetwin</groupId>
+                      <artifactId>pagetwin-spec</artifactId>
+                      <version>${project.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                  <annotationProcessors combine.children="append">
+                    <annotationProcessor>org.checkerframework.common.subtyping.SubtypingChecker</annotationProcessor>
+                  </annotationProcessors>
+                  <compilerArgs combine.children="append">
+                    <arg>-Astubs=${project.basedir}/src/main/checker</arg>
+                    <arg>-ASubtypingChecker_quals=dev.pagetwin.spec.id.IdUnknown,dev.pagetwin.spec.id.PfnNo,dev.pagetwin.spec.id.SlotNo,dev.pagetwin.spec.id.VpnNo,dev.pagetwin.spec.id.IdBottom</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

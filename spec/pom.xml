@@ -12,23 +12,4 @@
   <artifactId>pagetwin-spec</artifactId>
   <name>pagetwin spec</name>
   <description>What must hold.</description>
-
-  <profiles>
-    <profile>
-      <!-- Longer searches: mvn -B verify -Plong -->
-      <id>long</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <includes>
-                <include>**/*Large.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

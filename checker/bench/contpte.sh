@@ -7,13 +7,7 @@
 # Folios have order 4 or 9, and CONT_PTES is 16. mremap is aligned; mremap-by-one is misaligned by a page.
 # There is no TLB to time, so the table gives exact counts of TLB flushes and PTE writes.
 set -u
-checker=$(cd "$(dirname "$0")/.." && pwd)
-cd "$checker/.." || exit 2
-if ! mvn -q -B -Pbench -pl checker/dev -am -Dmaven.test.skip=true package >&2; then
-  echo "contpte.sh: cannot build" >&2
-  exit 2
-fi
-jar=$(ls "$checker"/dev/target/bench/pagetwin-dev-*-all.jar)
+classes=$("$(dirname "$0")/classpath.sh") || exit 2
 echo "load before: $(cut -d' ' -f1-3 /proc/loadavg)"
-java -cp "$jar" dev.pagetwin.checker.bench.ContpteTable -v silent "$@"
+java -cp "$classes" dev.pagetwin.checker.bench.jmh.ContpteTable -v silent "$@"
 echo "load after: $(cut -d' ' -f1-3 /proc/loadavg)"

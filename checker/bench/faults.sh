@@ -1,17 +1,17 @@
 #!/bin/bash
 # faults.sh [KILLS [SEED]]: injects failures into pagetwin itself, and counts the runs that lose no data.
-#   KILLS: the number of kills for each of hunt, explore, check and bless, and for signals. Default: 100.
+#   KILLS: the number of kills for each of hunt, check and bless, and for signals. Default: 100.
 #   SEED: the random seed for the kill times. Default: 1.
 # After kill -9, each output must equal the old or the new one. An HTML report contains times, so it need only be
-# complete. The next run must succeed and leave no temporary file. A resumed exploration must give the same counts.
+# complete. The next run must succeed and leave no temporary file.
 # Kill times are uniform over 1.5 times the command's shortest run time.
 # The full disk (a tmpfs of 64k) and the read-only mount need root, and are skipped otherwise.
 set -u
 kills=${1:-100}
 RANDOM=${2:-1}
 checker=$(cd "$(dirname "$0")/.." && pwd)
-jar=$checker/dev/target/run/pagetwin.jar
-[[ -f "$jar" ]] || { echo "faults.sh: no $jar; build it with: checker/dev/pagetwin-dev --version" >&2; exit 2; }
+jar=$checker/cli/target/pagetwin.jar
+[[ -f "$jar" ]] || { echo "faults.sh: no $jar; build it with: checker/pagetwin --version" >&2; exit 2; }
 # A shell cannot take back that a signal is ignored, and what it starts would wait for ever.
 ignored=$(sed -n 's/^SigIgn:[[:space:]]*//p' "/proc/$BASHPID/status" 2>/dev/null)
 if (((0x${ignored:-0} >> 1) & 1)); then
@@ -187,42 +187,16 @@ kill_check() {
     "$news with a new page, $((kills - news)) with the old; $strays stray files, gone after the next run"
 }
 
-explore() { run explore --preset tiny-swap --depth 9 --every 1ms "$@" --json; }
-
-states() { grep -o '"states": [0-9]*' "$1" | head -1; }
-
-explored() { rm -rf saved && explore --checkpoint saved; }
-
-kill_explore() {
-  local i ok=0 resumed=0 counted
-  explored >out 2>/dev/null
-  counted=$(states out)
-  measure explored
-  for ((i = 0; i < kills; i++)); do
-    rm -rf saved
-    hit KILL "$(moment)" explore --checkpoint saved
-    if [[ -f saved/manifest ]]; then
-      resumed=$((resumed + 1))
-      explore --resume saved >out 2>err
-    else
-      explore --checkpoint saved >out 2>err
-    fi
-    [[ $(states out) == "$counted" && -z $(find saved -name '*.tmp') ]] && ok=$((ok + 1))
-  done
-  row "kill -9, then --resume" "explore --checkpoint" "$kills" "$ok" \
-    "$resumed resumed, the others had saved nothing yet; each ends at${counted#*:} states"
-}
-
 # After a signal the exit code is 3, or the normal one if the run had finished; before main starts, the virtual
 # machine ends by itself.
 signals() {
   local i ok=0 early=0 done=0 three=0 one=0 code what
   for ((i = 0; i < kills; i++)); do
     signal=$( ((i % 2)) && echo INT || echo TERM)
-    rm -rf saved checked && mkdir checked
+    rm -rf checked && mkdir checked
     case $((i / 2 % 3)) in
       0) what=(run check --preset tiny-sync --steps 100000000 --counterexamples root/counterexamples --html checked) ;;
-      1) what=(run explore --preset small-mix --checkpoint saved --html checked) ;;
+      1) what=(run explore --preset small-mix --html checked) ;;
       2) what=(run hunt --all --seed 1 --steps 50000 --out checked --html checked) ;;
     esac
     hit "$signal" "$(((RANDOM * 32768 + RANDOM) % 8000000))" "${what[@]}"
@@ -235,8 +209,8 @@ signals() {
       *) echo "faults.sh: ${what[*]} ended with $code: $(head -n 3 err)" >&2; continue ;;
     esac
     if grep -q "Exception\|^[[:space:]]at " err; then echo "faults.sh: $(head -n 3 err)" >&2; continue; fi
-    if [[ -n $(find checked saved -name '*.tmp' 2>/dev/null) ]]; then
-      echo "faults.sh: ${what[*]} left $(find checked saved -name '*.tmp' | head -n 3)" >&2
+    if [[ -n $(find checked -name '*.tmp' 2>/dev/null) ]]; then
+      echo "faults.sh: ${what[*]} left $(find checked -name '*.tmp' | head -n 3)" >&2
       continue
     fi
     if whole; then ok=$((ok + 1)); else echo "faults.sh: ${what[*]} left something that is not whole" >&2; fi
@@ -279,7 +253,6 @@ places() {
   mounted+=("$work/full")
   head -c 65536 /dev/zero >full/zeros 2>/dev/null
   bad_places "full disk" full "no space left"
-  expect "full disk, 300k saved" "explore --checkpoint" 3 "" explore --checkpoint full/saved
   local n
   n=$(find full -name '.*.tmp' | wc -l)
   row "full disk" "temporary files left" 1 $((n == 0)) "$n"
@@ -287,7 +260,6 @@ places() {
   cp old.cex "full/$bug.cex"
   mount -o remount,ro full
   bad_places "read-only directory" full "permission denied\|read-only"
-  expect "read-only directory" "explore --checkpoint" 2 "read-only" explore --checkpoint full/saved
   row "read-only directory" "the old file is as it was" 1 "$(cmp -s old.cex "full/$bug.cex" && echo 1 || echo 0)" ""
 }
 
@@ -329,5 +301,5 @@ heap() {
   options=()
 }
 
-parts=${PARTS:-kill_hunt kill_bless kill_check kill_explore signals places pipes narrow heap}
+parts=${PARTS:-kill_hunt kill_bless kill_check signals places pipes narrow heap}
 for part in $parts; do "$part"; done

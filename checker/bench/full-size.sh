@@ -18,24 +18,16 @@ case "${1:-}" in
     exit 0
     ;;
 esac
-checker=$(cd "$(dirname "$0")/.." && pwd)
-here=$PWD
-cd "$checker/.." || exit 2
-if ! mvn -q -B -Pbench -pl checker/dev -am -Dmaven.test.skip=true package >&2; then
-  echo "full-size.sh: cannot build" >&2
-  exit 2
-fi
-jar=$(ls "$checker"/dev/target/bench/pagetwin-dev-*-all.jar)
-cd "$here" || exit 2
+classes=$("$(dirname "$0")/classpath.sh") || exit 2
 echo "load before: $(cut -d' ' -f1-3 /proc/loadavg)"
 if [[ "${1:-}" = growth ]]; then
-  java -Xmx10g -XX:+UseSerialGC -cp "$jar" dev.pagetwin.checker.bench.Growth "${2:-64}" "${3:-growth.svg}"
+  java -Xmx10g -XX:+UseSerialGC -cp "$classes" dev.pagetwin.checker.bench.jmh.Growth "${2:-64}" "${3:-growth.svg}"
 elif [[ "${1:-}" = where ]]; then
   shift
-  java -Xmx3g -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:+DebugNonSafepoints -cp "$jar" \
-    dev.pagetwin.checker.bench.Where "$@"
+  java -Xmx3g -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:+DebugNonSafepoints -cp "$classes" \
+    dev.pagetwin.checker.bench.jmh.Where "$@"
 else
-  java -Xmx3g -XX:+UseSerialGC -cp "$jar" dev.pagetwin.checker.bench.FullSizeTable -v silent "$@"
+  java -Xmx3g -XX:+UseSerialGC -cp "$classes" dev.pagetwin.checker.bench.jmh.FullSizeTable -v silent "$@"
 fi
 status=$?
 echo "load after: $(cut -d' ' -f1-3 /proc/loadavg)"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # fuzz.sh [TARGET...] [RUNS]: coverage-guided fuzzing of pagetwin's parsers.
-#   TARGET: such as cex or checkpoint. Default: all. RUNS: inputs for each target. Default: 1000000.
+#   TARGET: such as cex or replay. Default: all. RUNS: inputs for each target. Default: 1000000.
 # The seed corpus is checker/cli/src/test/resources/fuzz and pagetwin's own output. A crash stops its target and saves
 # the input beside the log. "fuzz.sh crash TARGET FILE" adds it to the corpus, which the tests replay.
 # "fuzz.sh keep TARGET..." replaces the committed corpus with the last run's smallest inputs that added coverage.
@@ -17,7 +17,7 @@ fi
 classes="$checker/cli/target/test-classes:$checker/cli/target/classes:$(cat "$checker/cli/target/fuzz.classpath")"
 work="$checker/cli/target/fuzz"
 root="-Dpagetwin.root=$checker/.."
-corpus() { java -cp "$classes" "$root" dev.pagetwin.checker.fuzz.Corpus "$@"; }
+corpus() { java -cp "$classes" "$root" dev.pagetwin.checker.cli.fuzz.FuzzCorpus "$@"; }
 known=$(corpus targets)
 
 mode=run
@@ -43,7 +43,7 @@ jazzer() { # TARGET OPTION...
   shift
   java -Xmx1g -Xss2m -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading -cp "$classes" "$root" \
     "-Dpagetwin.fuzz=$target" com.code_intelligence.jazzer.Jazzer \
-    --target_class=dev.pagetwin.checker.fuzz.Fuzzer '--instrumentation_includes=dev.pagetwin.**' \
+    --target_class=dev.pagetwin.checker.cli.fuzz.Fuzzer '--instrumentation_includes=dev.pagetwin.**' \
     "--reproducer_path=$work/$target" "-artifact_prefix=$work/$target/" -timeout=300 -rss_limit_mb=3000 \
     "-max_len=$(grep "^$target " <<<"$known" | cut -d' ' -f2)" "$@"
 }

@@ -1,23 +1,22 @@
 #!/bin/bash
-# rebuild.sh CHECKOUT TREE CACHE [CASE...]: the CPU seconds that a built checkout of pagetwin takes to rebuild a kernel,
+# rebuild.sh CHECKOUT TREE CACHE [CASE...]: the CPU seconds that a checkout of pagetwin takes to rebuild a kernel,
 # from the start of the JVM until the kernel is in the cache. TREE is not modified. Default: edit edit rebase rebase.
 #   edit    a series that changes one line of mm/memory.c
 #   rebase  a base that differs in a network driver and in mm/memory.c. The first also digests a new copy of TREE
 # Classes in CLASSPATH take precedence over the checkout's.
 set -eu
-jars=("$1"/checker/cli/target/*-all.jar)
+classes=$("$1/checker/bench/classpath.sh")
 tree=$(realpath "$2") cache=$3
 shift 3
 (($#)) || set -- edit edit rebase rebase
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-export CLASSPATH=$work:${CLASSPATH:+$CLASSPATH:}${jars[0]}
-javac -proc:none -d "$work" "$(dirname "$0")/Rebuild.java"
+export CLASSPATH=${CLASSPATH:+$CLASSPATH:}$classes
 
 # measure NAME TREE [SERIES]
 measure() {
   local TIMEFORMAT='%U %S'
-  { time java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 Rebuild "$cache" "${@:2}" 2>"$work/log"; } &>"$work/out" ||
+  { time java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 dev.pagetwin.checker.bench.kbuild.Rebuild "$cache" "${@:2}" 2>"$work/log"; } &>"$work/out" ||
     { tail -n 50 "$work/log" >&2 && exit 1; }
   paste -s "$work/out" | awk -v name="$1" '{ printf "%-8s %7.1f CPU s %5d files  %s\n", name, $3 + $4, $1, $2 }'
 }

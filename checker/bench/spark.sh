@@ -1,5 +1,5 @@
 #!/bin/bash
-# spark.sh [BOUNDS]: the peers' model in our own engine and on Spark within one process, in one run, as one table.
+# spark.sh [BOUNDS]: the peers' model on threads and on Spark within one process, in one run, as one table.
 #   BOUNDS: M,V,F,S,T; 3,2,3,3,3 (8,755,526 states) if not given
 # Each row is a whole process, start-up included, with two threads. On a machine that is not quiet, CPU seconds are what
 # to compare. Build before: mvn -B -Pspark -DskipTests package
@@ -12,9 +12,9 @@ case "${1:-}" in
 esac
 bounds=${1:-3,2,3,3,3}
 checker=$(cd "$(dirname "$0")/.." && pwd)
-classes=$checker/core/target/classes:$checker/core/target/test-classes
+classes=$checker/common/target/classes:$checker/model/target/classes:$checker/model/target/test-classes
 spark=$checker/spark/target
-peers=dev.pagetwin.checker.engine.peers
+peers=dev.pagetwin.checker.model.engine.peers
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 if [[ ! -f "$spark/spark.classpath" ]]; then
@@ -47,12 +47,12 @@ measured() { # LABEL COMMAND...
 on_spark() { # LABEL SHARDS
   measured "$1" java "${tuning[@]}" -Xmx3g "${opens[@]/%/=ALL-UNNAMED}" \
     -cp "$spark/classes:$spark/test-classes:$classes:$(<"$spark/spark.classpath")" \
-    "$peers.PeerOnSpark" "$bounds" 0 none 'local[2]' "$2"
+    dev.pagetwin.checker.spark.PeerOnSpark "$bounds" 0 none 'local[2]' "$2"
 }
 
 echo "bounds $bounds; load before: $(cut -d' ' -f1-3 /proc/loadavg)"
 row "" "CPU s" "wall" "MiB" "states" "transitions" "of ours"
-measured "local engine" java -XX:+UseSerialGC -Xmx700m -cp "$classes" "$peers.PeerMain" "$bounds" 0 none 2 340
+measured "threads" java -XX:+UseSerialGC -Xmx3g -cp "$classes" "$peers.PeerMain" "$bounds" 0 none 2
 on_spark "Spark, 2 shards" 2
 on_spark "Spark, 4 shards" 4
 echo "load after: $(cut -d' ' -f1-3 /proc/loadavg)"

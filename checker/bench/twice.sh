@@ -1,6 +1,6 @@
 #!/bin/bash
 # twice.sh [MAVEN OPTIONS]: builds what is committed in two directories of different names, and compares all jars byte by byte.
-#   MAVEN OPTIONS: such as -o. The checkers of main code are switched off, as they change no class file.
+#   MAVEN OPTIONS: such as -o.
 # Ends with 1 if a jar differs.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)

@@ -16,22 +16,31 @@
   <dependencies>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-wasm</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-spec</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-kernel</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-csource</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-linux</artifactId>
-      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>me.tongfei</groupId>
+      <artifactId>progressbar</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -44,36 +53,41 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Reads the pages that are written, and says what is not well-formed. -->
+      <!-- Checks that the HTML reports are well-formed. -->
       <groupId>org.jsoup</groupId>
       <artifactId>jsoup</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-core</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-jqwik</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-wasm</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-jqwik</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-kernel</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-report</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-linux</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -144,6 +158,25 @@
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <outputFile>${project.build.directory}/pagetwin.jar</outputFile>
+        </configuration>
+      </plugin>
+      <plugin>
+        <!-- The tests of other modules use the fixtures of this one. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves test dependencies even with maven.test.skip. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
@@ -156,7 +189,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <skip>${shade.skip}</skip>
+              <skip>${archive.skip}</skip>
               <executable>${java.home}/bin/java</executable>
               <classpathScope>test</classpathScope>
               <arguments>
@@ -182,7 +215,7 @@
               <goal>process-asciidoc</goal>
             </goals>
             <configuration>
-              <skip>${shade.skip}</skip>
+              <skip>${archive.skip}</skip>
               <backend>manpage</backend>
               <sourceDirectory>${project.build.directory}/help/adoc</sourceDirectory>
               <outputDirectory>${project.build.directory}/help/share/man/man1</outputDirectory>
@@ -205,7 +238,7 @@
               <goal>single</goal>
             </goals>
             <configuration>
-              <skipAssembly>${shade.skip}</skipAssembly>
+              <skipAssembly>${archive.skip}</skipAssembly>
               <descriptors>
                 <descriptor>src/archive/assembly.xml</descriptor>
               </descriptors>
@@ -218,18 +251,17 @@
         </executions>
       </plugin>
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <version>${surefire-plugin.version}</version>
         <executions>
           <execution>
-            <id>archive</id>
-            <phase>integration-test</phase>
             <goals>
-              <goal>test</goal>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
             </goals>
             <configuration>
-              <skip>${maven.test.skip}</skip>
-              <test>ArchiveIT</test>
               <systemPropertyVariables>
+                <pagetwin.root>${maven.multiModuleProjectDirectory}</pagetwin.root>
                 <pagetwin.version>${project.version}</pagetwin.version>
               </systemPropertyVariables>
             </configuration>

@@ -21,14 +21,8 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-report</artifactId>
+      <artifactId>pagetwin-jqwik</artifactId>
       <version>${pagetwin.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
-      <version>1.9.3</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -11,33 +11,49 @@
 
   <artifactId>pagetwin-linux</artifactId>
   <name>pagetwin linux</name>
-  <description>Applies, builds and checks a patch series; reports on runs of whole kernels.</description>
+  <description>Builds whole kernels and patch series, and tests them under QEMU.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-run</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-spec</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-kernel</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-common</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
+      <groupId>dev.pagetwin</groupId>
+      <artifactId>pagetwin-model</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-kernel</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- The tests of other modules use the fixtures of this one. -->
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves test dependencies even with maven.test.skip. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -12,10 +12,10 @@
   <!--
     Its tests alone, of all modules; with -Dpagetwin.workers=2, those of the counts on two workers instead of two threads:
       mvn -B -Pspark -pl checker/spark -am -Dsurefire.failIfNoSpecifiedTests=false \
-        -Dtest='*OnSparkTest,TwoWorkersTest,SparkCommandsTest,SlicesTest' verify
+        -Dtest='*OnSparkTest,TwoWorkersTest,SparkCommandsTest' verify
   -->
   <artifactId>pagetwin-spark</artifactId>
-  <name>pagetwin on Spark</name>
+  <name>pagetwin spark</name>
   <description>Explores and hunts on the machines of an Apache Spark cluster: mvn -B verify -Pspark</description>
 
   <properties>
@@ -45,7 +45,6 @@
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-cli</artifactId>
-      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- Provided by the cluster or by the launcher. -->
@@ -56,49 +55,20 @@
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-core</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-model</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-kernel</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-models</artifactId>
-      <version>${project.version}</version>
+      <artifactId>pagetwin-linux</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.pagetwin</groupId>
       <artifactId>pagetwin-cli</artifactId>
-      <version>${project.version}</version>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- For the tests of hunt on a cluster, and ProofTest. -->
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-dev</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.pagetwin</groupId>
-      <artifactId>pagetwin-dev</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.checkerframework</groupId>
-      <artifactId>checker</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -146,13 +116,15 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skip>${maven.test.skip}</skip>
           <forkCount>1</forkCount>
           <argLine>${spark.opens} -XX:+UseParallelGC -Xmx1500m</argLine>
         </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
+        <configuration>
+          <outputFile>${project.build.directory}/pagetwin-spark.jar</outputFile>
+        </configuration>
       </plugin>
     </plugins>
   </build>

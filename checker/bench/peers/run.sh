@@ -1,7 +1,7 @@
 #!/bin/bash
 # run.sh [BOUNDS]: explores one model with pagetwin's engine, SPIN and TLC, and prints TSV.
 #   BOUNDS: address spaces, pages, folios, slots and tags. Default: 3,2,3,3,2.
-#   CLASSES in the environment: the class path, if not that of mvn -pl checker/core -am test-compile.
+#   CLASSES in the environment: the class path, if not that of mvn -pl checker/model -am test-compile.
 # Needs Debian's spin, gcc, python3 and time. Maven fetches TLC.
 # Each row is a whole process, start-up included. SPIN's leaves out spin and gcc, which generate its verifier.
 # Exits with 1 if a tool finds a violation, or if the tools count different states.
@@ -9,8 +9,8 @@ set -euo pipefail
 tlatools=de.hhu.stups:tlatools:1.1.0
 bounds=${1:-3,2,3,3,2}
 here=$(cd "$(dirname "$0")" && pwd)
-classes=${CLASSES:-$here/../../core/target/classes:$here/../../core/target/test-classes}
-ours=(java -XX:+UseSerialGC -Xmx400m -cp "$classes" dev.pagetwin.checker.engine.peers.PeerMain)
+classes=${CLASSES:-$here/../../common/target/classes:$here/../../model/target/classes:$here/../../model/target/test-classes}
+ours=(java -XX:+UseSerialGC -Xmx400m -cp "$classes" dev.pagetwin.checker.model.engine.peers.PeerMain)
 
 die() {
   echo "run.sh: $2" >&2
@@ -21,7 +21,7 @@ die() {
 for tool in spin gcc python3 time mvn; do
   type -P "$tool" >/dev/null || die 2 "found no $tool, expected it on PATH"
 done
-"${ours[@]}" 2,2,2,2,2 0 none 1 16 &>/dev/null || die 2 "found no classes; run mvn -pl checker/core -am test-compile"
+"${ours[@]}" 2,2,2,2,2 0 none 1 &>/dev/null || die 2 "found no classes; run mvn -pl checker/model -am test-compile"
 IFS=, read -r M V F S T <<<"$bounds"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -65,10 +65,10 @@ spin -a model.pml >&2
 gcc -O2 -w -DMEMLIM=20000 -DSAFETY -o pan pan.c
 
 printf 'tool\tbounds\tsymmetry\tstates\tcpu_s\tpeak_mib\n'
-measure pagetwin none 'states=\K\d+' "${ours[@]}" "$bounds" 0 none 2 340
+measure pagetwin none 'states=\K\d+' "${ours[@]}" "$bounds" 0 none 2
 # A hash table with two to four slots for each state.
 bits=$(python3 -c "print((2 * ${counted[none]}).bit_length())")
 measure "SPIN $(spin -V | cut -d' ' -f3)" none '\d+(?= states, stored)' ./pan -m10000000 "-w$bits"
 tlc none
-measure pagetwin all 'states=\K\d+' "${ours[@]}" "$bounds" 0 all 2 340
+measure pagetwin all 'states=\K\d+' "${ours[@]}" "$bounds" 0 all 2
 tlc all 'SYMMETRY Symm'

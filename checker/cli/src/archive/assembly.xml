@@ -20,9 +20,8 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
-      <source>${project.build.directory}/${project.build.finalName}-all.jar</source>
+      <source>${project.build.directory}/pagetwin.jar</source>
       <outputDirectory>lib</outputDirectory>
-      <destName>pagetwin.jar</destName>
       <fileMode>0644</fileMode>
     </file>
     <file>

@@ -1,8 +1,8 @@
 import dev.pagetwin.checker.cli.Commands;
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.options.Pagetwin;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -17,7 +17,7 @@ final class GenerateHelp {
     public static void main(String[] args) throws IOException {
         Path out = Path.of(args[0]);
         Directories.delete(out);
-        CommandLine pagetwin = Commands.USER.parser(new Pagetwin(new Interrupt(new PrintWriter(System.err))));
+        CommandLine pagetwin = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(System.err))));
 
         StringWriter completion = new StringWriter();
         pagetwin.setOut(new PrintWriter(completion)).execute("completion");

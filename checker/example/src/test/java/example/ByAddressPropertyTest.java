@@ -1,7 +1,7 @@
 package example;
 
-import dev.pagetwin.checker.junit.LockstepChains;
-import dev.pagetwin.checker.twin.Twin;
+import dev.pagetwin.checker.jqwik.LockstepChains;
+import dev.pagetwin.checker.model.twin.Twin;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -1,6 +1,6 @@
 package example;
 
-import dev.pagetwin.checker.junit.LockstepContract;
+import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.util.List;
 

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.BudgetOptions;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.options.SeedOptions;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.run.UserTests;
-import dev.pagetwin.checker.options.BudgetOptions;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.EngineOptions;
-import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.options.SeedOptions;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
             "  pagetwin check --linux .",
             "  pagetwin check --steps 2000000 --seed 1",
             "  pagetwin check --design org.example.MyTags --classpath mytags.jar",
-            "  pagetwin check --for 8h --resume ~/pagetwin-run --html ~/pagetwin-run/report"
+            "  pagetwin check --linux . --for 8h --resume ~/campaign"
         })
 final class CheckCommand extends Command {
     @ArgGroup
@@ -57,15 +57,14 @@ final class CheckCommand extends Command {
     @Option(
             names = "--resume",
             paramLabel = "DIR",
-            description =
-                    "Save progress to DIR every minute (on a kernel: every job), and continue the run saved there.")
+            description = "For a kernel: save each result in DIR, and continue the run saved there.")
     private @Nullable Path resume;
 
     @Option(
             names = "--threads",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Search threads. Default: 1, or one per CPU with --kernel, --linux or --resume. "
+            description = "Search threads. Default: 1, or one per CPU with --kernel or --linux. "
                     + "For a kernel on Spark: the number of guests.")
     private @Nullable Integer threads;
 
@@ -106,21 +105,21 @@ final class CheckCommand extends Command {
     public Integer call() {
         target.validate(this, "--preset", "--races", "--shards");
         boolean kernel = target.wholeKernel();
-        if (!kernel && (resume != null || threads != null)) {
-            reject("with --resume or --threads", "--engine", "--master", "--shards", "--conf");
+        if (!kernel && threads != null) {
+            reject("with --threads", "--engine", "--master", "--shards", "--conf");
         }
         if (!kernel) {
-            reject("unless a kernel is booted", "--run");
+            reject("unless a kernel is booted", "--run", "--resume");
         }
         UserTests own = target.tests(tests, false);
-        if (kernel && resume != null) {
+        if (resume != null) {
             // Before a kernel is built.
             Output.checkWritable(resume);
         }
         // A fixed default would publish a way to trigger whatever it finds in released kernels.
         long seed = seedOptions.seedOr(kernel ? new SplittableRandom().nextInt(1_000_000) : 0);
         return reports.run(this, budgetOptions.budget(), seed, threads, out, context -> {
-            try (@Nullable Cluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
+            try (@Nullable SearchCluster cluster = kernel ? engine.connect() : engine.connect(budgetOptions)) {
                 RandomCheck.Settings settings =
                         new RandomCheck.Settings(presets, counterexamples, resume, verbose, races, target.on(cluster));
                 return kernel

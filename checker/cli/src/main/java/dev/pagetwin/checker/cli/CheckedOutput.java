@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Locale;

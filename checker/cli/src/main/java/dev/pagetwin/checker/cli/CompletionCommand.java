@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.common.result.ExitCode;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 

@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.design.DesignException;
-import dev.pagetwin.checker.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.run.Remote;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.linux.patch.Series;
 import dev.pagetwin.checker.linux.patch.SeriesReader;
-import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.run.Remote;
-import dev.pagetwin.checker.search.DesignName;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.source.SourceDesign;
-import dev.pagetwin.checker.stop.Unsupported;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.twin.Design;
-import dev.pagetwin.checker.wasm.SourceException;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.twin.Design;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -183,7 +183,7 @@ public final class DesignOptions {
         return patch;
     }
 
-    public @Nullable Remote on(@Nullable Cluster cluster) {
+    public @Nullable Remote on(@Nullable SearchCluster cluster) {
         return cluster == null ? null : new Remote(cluster, named());
     }
 }

@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.catalogue.SeededBug;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.run.ExhaustiveCheck;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.EngineOptions;
-import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.run.ExhaustiveCheck;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.pair.Question;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Budget;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.search.pair.Question;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  pagetwin explore --preset tiny",
             "  pagetwin explore --bug unuse-forgets-restore --out found",
-            "  pagetwin explore --preset small-mix --memory 8g --checkpoint saved",
+            "  pagetwin explore --preset small-mix --threads 8",
             "  pagetwin explore --preset tiny --engine spark --master local[2]",
             "  pagetwin explore --linux ~/linux --patch HEAD~1..HEAD --no-functional-change"
         })
@@ -106,7 +106,7 @@ final class ExploreCommand extends Command {
         if (target.wholeKernel()) {
             return exploreKernel();
         }
-        reject("unless a kernel is booted", "--state", "--verbose");
+        reject("unless a kernel is booted", "--state", "--verbose", "--resume");
         DesignOptions choice = target.design();
         SeededBug wanted = bug == null ? null : Names.bug("--bug", bug);
         checkWords(wanted);
@@ -118,20 +118,20 @@ final class ExploreCommand extends Command {
                     specOnly,
                     symmetry == Converters.OnOff.ON,
                     depth);
-            try (@Nullable Cluster cluster = search.connect(engine)) {
+            try (@Nullable SearchCluster cluster = search.connect(engine)) {
                 return check.run(search.explorer(), choice.on(cluster), search.words(cluster), context);
             }
         });
     }
 
     private int exploreKernel() {
-        reject("on a kernel", "--memory", "--every", "--shards");
+        reject("on a kernel", "--shards");
         ExploreRequest request =
                 new ExploreRequest(depth == Question.ANY ? states.isEmpty() ? 1 : KERNEL_DEPTH : depth, states);
         RandomCheck.Settings settings =
                 new RandomCheck.Settings(List.of(), null, search.journal(), verbose, false, null);
         return reports.run(this, Budget.DEFAULT, 0, search.threads(), out, context -> {
-            try (@Nullable Cluster cluster = engine.connect()) {
+            try (@Nullable SearchCluster cluster = engine.connect()) {
                 return target.openKernel(this, context, settings, cluster).explore(request, context);
             }
         });

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;

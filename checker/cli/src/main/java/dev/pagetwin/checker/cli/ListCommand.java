@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.linux.options.KernelCacheOptions;
-import dev.pagetwin.checker.linux.options.KernelOptions;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Names;
-import dev.pagetwin.checker.options.ProgressReporter;
-import dev.pagetwin.checker.run.PresetSelection;
-import dev.pagetwin.checker.stop.Unsupported;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.KernelCacheOptions;
+import dev.pagetwin.checker.cli.options.KernelOptions;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.options.ProgressReporter;
+import dev.pagetwin.checker.cli.run.PresetSelection;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import java.util.Iterator;
 import java.util.List;
 import picocli.CommandLine;

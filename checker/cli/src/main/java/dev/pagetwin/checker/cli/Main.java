@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.linux.options.LinuxOptions;
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.options.Pagetwin;
-import dev.pagetwin.checker.options.Terminal;
-import dev.pagetwin.checker.stop.Unsupported;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.text.Wrap;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.LinuxOptions;
+import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.cli.options.Terminal;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.common.text.Wrap;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -28,16 +28,12 @@ public final class Main {
 
     /** Runs a command and ends the program with its exit code. */
     public static void main(String[] args) {
-        runAndExit(Commands.USER, args);
-    }
 
-    /** Runs one of these commands on the standard streams, and exits with its exit code. */
-    public static void runAndExit(Commands commands, String[] args) {
         PrintWriter err = writer(new FileOutputStream(FileDescriptor.err));
         Interrupt interrupt = new Interrupt(err);
         interrupt.listen();
         CheckedOutput results = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
-        int code = run(commands, writer(results), err, interrupt, args);
+        int code = run(writer(results), err, interrupt, args);
         String writeError = results.writeError();
         if (writeError != null) {
             err.println("pagetwin: " + writeError);
@@ -52,10 +48,10 @@ public final class Main {
     }
 
     /** Runs a command that can be interrupted; its exit code. */
-    static int run(Commands commands, PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
+    static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
         Pagetwin root = new Pagetwin(interrupt);
         CommandLine line =
-                configured(commands.parser(root, args), root).setOut(out).setErr(err);
+                configured(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
             for (String argument : args) {
                 // Some commands would take it for a file.

@@ -21,11 +21,10 @@ final class OptionGroups {
             new Group("Host, with --linux or --kernel", "--cache --mirror --allow-expired --no-sandbox"),
             new Group("Debugging, with --linux or --kernel", "--trace --gdb --before --debug-info"),
             new Group("C source", "--source"),
-            new Group(
-                    "Design and model", "--design --classpath --preset --bug --spec-only --symmetry --memory --races"),
+            new Group("Design and model", "--design --classpath --preset --bug --spec-only --symmetry --races"),
             new Group(
                     "Search and budget",
-                    "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --every --resume"),
+                    "--for --steps --exhaustive --depth --seed --counterexamples --threads --checkpoint --resume"),
             new Group("Review", "--posted --policies --pages --ratio --block --ticks"),
             new Group("Cluster", "--engine --master --shards --conf"),
             new Group(

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.review.BlockReservation;
-import dev.pagetwin.checker.review.policy.Size;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.review.BlockReservation;
+import dev.pagetwin.checker.model.review.policy.Size;
 import picocli.CommandLine.Option;
 
 /** The options for comparing tag storage allocation policies. */

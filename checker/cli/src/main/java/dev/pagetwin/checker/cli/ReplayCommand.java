@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.DebugRequest;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.run.CexFiles;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Budget;
+import dev.pagetwin.checker.model.input.CexFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

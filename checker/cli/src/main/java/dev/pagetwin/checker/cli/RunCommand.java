@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.cli;
 
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.UserTests;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Budget;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,23 +1,22 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.engine.Options;
-import dev.pagetwin.checker.options.Converters;
-import dev.pagetwin.checker.options.EngineOptions;
-import dev.pagetwin.checker.run.Explorer;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.EngineOptions;
+import dev.pagetwin.checker.cli.run.Explorer;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Option;
 
-/** Threads, memory and checkpoints of an exhaustive search. */
+/** Threads and checkpoints of an exhaustive search. */
 final class SearchOptions {
     private static final int DEFAULT_WORKERS = 2;
-    private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(10);
 
     @Option(
             names = "--threads",
@@ -28,31 +27,16 @@ final class SearchOptions {
     private @Nullable Integer workers;
 
     @Option(
-            names = "--memory",
-            paramLabel = "SIZE",
-            converter = Converters.Size.class,
-            description = "For tables and queue, such as 500m or 4g; what does not fit goes to disk. The heap has to "
-                    + "be a third larger. Default: half of the heap.")
-    private @Nullable Long memory;
-
-    @Option(
             names = "--checkpoint",
             paramLabel = "DIR",
-            description = "Save checkpoints to DIR. With --engine spark, all workers must reach it, and it lasts "
-                    + "only for the search, unless that is of a kernel.")
+            description = "For a kernel: save each result in DIR. For a model on Spark: a directory that all workers "
+                    + "reach, to recover from a lost one.")
     private @Nullable String checkpoint;
 
-    @Option(
-            names = "--every",
-            paramLabel = "TIME",
-            converter = Converters.Time.class,
-            description = "Minimum time between checkpoints. Default: 10s.")
-    private @Nullable Duration every;
-
-    @Option(names = "--resume", paramLabel = "DIR", description = "Continue from the checkpoint in DIR.")
+    @Option(names = "--resume", paramLabel = "DIR", description = "For a kernel: continue from the checkpoint in DIR.")
     private @Nullable Path resume;
 
-    String words(@Nullable Cluster cluster) {
+    String words(@Nullable SearchCluster cluster) {
         return cluster != null ? cluster.words() : workers() + (workers() == 1 ? " thread" : " threads");
     }
 
@@ -90,69 +74,19 @@ final class SearchOptions {
         return given == null ? DEFAULT_WORKERS : given;
     }
 
-    /** The cluster to explore on, or null for this process. */
+    /** The cluster to explore a model on, or null for this process. */
     @Nullable
-    Cluster connect(EngineOptions engine) {
-        if (!engine.isLocal()) {
-            String given =
-                    workers != null ? "--threads" : memory != null ? "--memory" : resume != null ? "--resume" : null;
-            if (given != null) {
-                throw new BadInput(given + ": found --engine spark too, which cannot use it");
-            }
-            if (every != null) {
-                checkSaved();
-            }
+    SearchCluster connect(EngineOptions engine) {
+        if (engine.isLocal() && checkpoint != null) {
+            throw new BadInput("--checkpoint: found a model on threads, expected a kernel or --engine spark");
         }
-        Duration between = every;
-        return engine.connect(checkpoint, between == null ? DEFAULT_INTERVAL : between);
-    }
-
-    private Options options(String directory) {
-        if (resume != null) {
-            checkResume(resume);
+        if (!engine.isLocal() && workers != null) {
+            throw new BadInput("--threads: found --engine spark too, which cannot use it");
         }
-        Options options = Options.defaults().withWorkers(workers());
-        Long bytes = memory;
-        if (bytes != null) {
-            checkHeap(bytes);
-            options = options.withMemory(bytes);
-        }
-        Duration between = every;
-        if (between != null) {
-            checkSaved();
-            options = options.withEvery(between);
-        }
-        if (checkpoint != null) {
-            return options.withCheckpoint(Path.of(checkpoint).resolve(directory));
-        }
-        if (resume == null) {
-            return options;
-        }
-        Path from = resume.resolve(directory);
-        // Of several presets, those that were not begun have no directory yet.
-        return directory.isEmpty() || Files.isDirectory(from) ? options.withResume(from) : options.withCheckpoint(from);
-    }
-
-    private void checkSaved() {
-        if (checkpoint == null && resume == null) {
-            throw new BadInput("--every: found no --checkpoint and no --resume, expected one of them");
-        }
-    }
-
-    private static void checkHeap(long bytes) {
-        long heap = Runtime.getRuntime().maxMemory();
-        if (bytes > heap / 4 * 3) {
-            throw new BadInput(String.format(
-                    Locale.ROOT,
-                    "--memory: found %,d MiB in a heap of %,d MiB, expected at most three quarters; "
-                            + "PAGETWIN_JAVA_OPTS=-Xmx%dm gives more",
-                    bytes >> 20,
-                    heap >> 20,
-                    (bytes >> 20) / 3 * 4 + 64));
-        }
+        return engine.connect(checkpoint, CHECKPOINT_INTERVAL);
     }
 
     Explorer explorer() {
-        return new Explorer(this::options);
+        return new Explorer(Options.defaults().withWorkers(workers()));
     }
 }

@@ -1,11 +1,14 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.options.Reports;
-import dev.pagetwin.checker.run.CexFiles;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Budget;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.run.Explorer;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.input.CexFiles;
 import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
@@ -35,8 +38,12 @@ final class ShrinkCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
-    @Mixin
-    private SearchOptions search = new SearchOptions();
+    @Option(
+            names = "--threads",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Threads for --exhaustive. Default: 2.")
+    private int threads = Options.defaults().workers();
 
     @Mixin
     private TargetOptions target = new TargetOptions();
@@ -46,7 +53,7 @@ final class ShrinkCommand extends Command {
         target.validate(this, "--exhaustive");
         reject("with shrink", "--baseline", "--bisect", "--lcov", "--fail-under");
         if (!exhaustive) {
-            reject("without --exhaustive", "--threads", "--memory", "--checkpoint", "--every", "--resume");
+            reject("without --exhaustive", "--threads");
         }
         if (out == null && file.toString().equals("-")) {
             throw new BadInput("shrink: found -, expected --out with it");
@@ -60,7 +67,10 @@ final class ShrinkCommand extends Command {
                 null,
                 out == null ? input.resolveSibling("") : out,
                 context -> target.open(
-                                this, context, RandomCheck.Settings.DEFAULT, exhaustive ? search.explorer() : null)
+                                this,
+                                context,
+                                RandomCheck.Settings.DEFAULT,
+                                exhaustive ? new Explorer(Options.defaults().withWorkers(threads)) : null)
                         .shrink(input, context));
     }
 }

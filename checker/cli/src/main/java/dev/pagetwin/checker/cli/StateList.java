@@ -1,24 +1,24 @@
 package dev.pagetwin.checker.cli;
 
 import com.google.gson.JsonArray;
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.calls.Feature;
-import dev.pagetwin.checker.kernel.observe.Behaviour;
-import dev.pagetwin.checker.kernel.observe.PageState;
-import dev.pagetwin.checker.kernel.oracle.Outcome;
-import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.state.AddressSpace;
-import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.state.Dimension;
-import dev.pagetwin.checker.kernel.state.Dimension.Value;
-import dev.pagetwin.checker.kernel.state.StartState;
-import dev.pagetwin.checker.kernel.state.StartStates;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.report.Colours;
-import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.report.Table;
-import dev.pagetwin.checker.search.Progress;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.observe.PageState;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.Dimension.Value;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.StartStates;
+import dev.pagetwin.checker.linux.state.State;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ final class StateList {
 
     /** Builds the covering start states. One that fails may show a security bug, so it is only counted. */
     static Catalog observed(Runner runner, Progress progress) {
-        Capabilities kernel = Probe.features(runner);
+        Capabilities kernel = FeatureProbe.features(runner);
         StartStates valid = new StartStates(kernel);
         List<StartState> starts = valid.covering(new Dice(1));
         int[] claimed = new int[Dimension.VALUES.size()];

@@ -1,30 +1,31 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.linux.build.ProgramBuilder;
-import dev.pagetwin.checker.linux.options.KernelCacheOptions;
-import dev.pagetwin.checker.linux.options.KernelOptions;
-import dev.pagetwin.checker.linux.options.LinuxOptions;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.KernelCacheOptions;
+import dev.pagetwin.checker.cli.options.KernelOptions;
+import dev.pagetwin.checker.cli.options.LinuxOptions;
+import dev.pagetwin.checker.cli.run.DesignTarget;
+import dev.pagetwin.checker.cli.run.Explorer;
+import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.cli.run.Remote;
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.Target;
+import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
 import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
-import dev.pagetwin.checker.options.Command;
-import dev.pagetwin.checker.run.CexFiles;
-import dev.pagetwin.checker.run.DesignTarget;
-import dev.pagetwin.checker.run.Explorer;
-import dev.pagetwin.checker.run.RandomCheck;
-import dev.pagetwin.checker.run.Remote;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.Target;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -161,7 +162,7 @@ final class TargetOptions {
     }
 
     @Nullable
-    Remote on(@Nullable Cluster cluster) {
+    Remote on(@Nullable SearchCluster cluster) {
         return wholeKernel() ? null : design.on(cluster);
     }
 }

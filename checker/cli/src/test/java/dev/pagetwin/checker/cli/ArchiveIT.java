@@ -3,10 +3,10 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.io.IOException;
 import java.nio.file.Files;

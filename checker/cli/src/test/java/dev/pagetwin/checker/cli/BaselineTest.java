@@ -2,10 +2,10 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.RunResult;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

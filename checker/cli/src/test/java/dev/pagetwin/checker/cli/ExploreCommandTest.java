@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -101,13 +101,9 @@ class ExploreCommandTest {
         bad("--bug: found 'nix', expected a seeded bug; ", "--bug", "nix");
         bad("'maybe' is not one of on, off", "--symmetry", "maybe");
         bad("'0' is not a number", "--threads", "0");
-        bad("'4x' is not a size", "--memory", "4x");
-        bad("expected at most three quarters", "--memory", "9999g");
         bad("--preset medium: medium has ", "--preset", "medium");
-        bad("found no directory, expected one with a checkpoint", "--resume", temp.resolve("nothing"));
-        bad("--every: found no --checkpoint and no --resume, expected one of them", "--every", "1s");
-        bad("'soon' is not a time", "--every", "soon", "--checkpoint", temp);
-        bad("expected one of them", "--resume", temp, "--checkpoint", temp);
+        bad("unless a kernel is booted", "--resume", temp.resolve("nothing"));
+        bad("expected a kernel or --engine spark", "--checkpoint", temp);
     }
 
     private static void bad(String message, Object... arguments) {

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.kernel.vm.FakeVm;
-import dev.pagetwin.checker.kernel.vm.FakeVmServer;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.vm.FakeVmServer;
 import dev.pagetwin.spec.syscall.CallType;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,7 +93,7 @@ final class FakeLinux implements AutoCloseable {
         }
     }
 
-    /** The statement that gives a kernel a {@link dev.pagetwin.checker.kernel.vm.SeededBug}. */
+    /** The statement that gives a kernel a {@link dev.pagetwin.checker.linux.vm.FakeBug}. */
     static String seed(String bug) {
         return "seed(\"" + bug + "\");";
     }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class InterruptTest {
 
     /** Asked before it has begun: the earliest moment there is. */
     private static Ran stopped(Object... arguments) {
-        return Ran.by(Commands.USER, true, arguments);
+        return Ran.interrupted(arguments);
     }
 
     @Test
@@ -69,16 +69,9 @@ class InterruptTest {
 
     @Test
     void anExplorationNamesTheRemainingPresets() {
-        Ran ran = stopped(
-                "explore",
-                "--preset",
-                "tiny-swap",
-                "--preset",
-                "tiny-sync",
-                "--checkpoint",
-                directory.resolve("saved"));
+        Ran ran = stopped("explore", "--preset", "tiny-swap", "--preset", "tiny-sync");
         assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
-        assertThat(ran.words()).contains("tiny-swap, interrupted, to be resumed from", "interrupted before 1 preset");
+        assertThat(ran.words()).contains("tiny-swap, interrupted", "interrupted before 1 preset");
     }
 
     @Test
@@ -117,7 +110,7 @@ class InterruptTest {
     /** In a process of its own, once it is known to search. */
     @Test
     void aSignalGivesPartialResults() throws IOException, InterruptedException {
-        Path saved = directory.resolve("signalled");
+
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -127,14 +120,12 @@ class InterruptTest {
                         "explore",
                         "--preset",
                         "small-mix",
-                        "--checkpoint",
-                        saved.toString(),
-                        "--progress=none")
+                        "--progress=plain")
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            for (int i = 0; i < 600 && !Files.exists(saved.resolve("lock")); i++) {
+            for (int i = 0; i < 600 && !Files.readString(output).contains("small-mix, depth"); i++) {
                 TimeUnit.MILLISECONDS.sleep(100);
             }
             process.destroy();
@@ -144,10 +135,7 @@ class InterruptTest {
         }
         assertThat(process.exitValue()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(Files.readString(output, StandardCharsets.UTF_8))
-                .startsWith("pagetwin: interrupted, stopping; repeat to exit at once")
+                .contains("pagetwin: interrupted, stopping; repeat to exit at once")
                 .contains("INCONCLUSIVE: small-mix, interrupted");
-        try (var files = Files.list(saved)) {
-            assertThat(files.map(Path::toString)).noneMatch(name -> name.endsWith(".tmp"));
-        }
     }
 }

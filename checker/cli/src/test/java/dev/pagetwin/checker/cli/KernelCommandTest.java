@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.host.Checksums;
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

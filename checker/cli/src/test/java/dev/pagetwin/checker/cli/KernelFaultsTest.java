@@ -2,13 +2,13 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.fetch.FakeCache;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.setup.FakeCache;
+import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -238,8 +238,7 @@ class KernelFaultsTest {
         PrintWriter writer = new PrintWriter(text);
         Interrupt interrupt = new Interrupt(writer);
         CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
-                () -> Main.run(
-                        Commands.USER, writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")),
+                () -> Main.run(writer, writer, interrupt, arguments("none", "--for=1h", "--progress=none")),
                 work -> new Thread(work).start());
         Path pids = cache.resolve("pids");
         while (!code.isDone()

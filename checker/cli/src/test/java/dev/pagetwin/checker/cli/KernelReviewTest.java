@@ -2,14 +2,14 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.litmus.Litmus;
-import dev.pagetwin.checker.review.Answers.Answer;
-import dev.pagetwin.checker.review.Concern;
-import dev.pagetwin.checker.review.Review;
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.RunResult;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.litmus.Litmus;
+import dev.pagetwin.checker.model.review.Answers.Answer;
+import dev.pagetwin.checker.model.review.Concern;
+import dev.pagetwin.checker.model.review.Review;
 import dev.pagetwin.spec.preset.Presets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

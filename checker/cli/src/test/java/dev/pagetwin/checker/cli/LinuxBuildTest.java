@@ -3,12 +3,12 @@ package dev.pagetwin.checker.cli;
 import static dev.pagetwin.checker.cli.FakeLinux.patch;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.vm.FakeVm;
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.FakeVm;
 import dev.pagetwin.spec.syscall.Program;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.fetch.FakeCache;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.linux.setup.FakeCache;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

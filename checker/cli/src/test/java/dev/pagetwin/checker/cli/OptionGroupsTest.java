@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.options.Pagetwin;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.List;
@@ -33,7 +33,7 @@ class OptionGroupsTest {
 
     private static List<String> declared(String command) {
         Pagetwin root = new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter())));
-        return Commands.USER.parser(root, command).getSubcommands().get(command).getCommandSpec().options().stream()
+        return Commands.parser(root, command).getSubcommands().get(command).getCommandSpec().options().stream()
                 .filter(option -> !option.hidden())
                 .map(OptionSpec::longestName)
                 .filter(name -> command.equals("check") || !name.matches("--fail-fast|--strategy"))

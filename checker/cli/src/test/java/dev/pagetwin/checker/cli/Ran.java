@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli;
 
-import dev.pagetwin.checker.bug.SeededBugs;
-import dev.pagetwin.checker.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.model.bug.SeededBugs;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,11 +15,16 @@ import java.util.Objects;
 public record Ran(int code, String out, String err) {
     /** Runs a command of pagetwin. */
     public static Ran of(Object... arguments) {
-        return by(Commands.USER, false, arguments);
+        return run(false, arguments);
     }
 
-    /** Runs a command, if so asked with an interrupt pending. Progress is off, as a slow machine would print some. */
-    public static Ran by(Commands program, boolean interrupted, Object... arguments) {
+    /** Runs a command with an interrupt pending. */
+    public static Ran interrupted(Object... arguments) {
+        return run(true, arguments);
+    }
+
+    /** Progress is off, as a slow machine would print some. */
+    private static Ran run(boolean interrupted, Object... arguments) {
         List<String> args = new ArrayList<>();
         for (Object argument : arguments) {
             args.add(argument.toString());
@@ -31,8 +36,7 @@ public record Ran(int code, String out, String err) {
         if (interrupted) {
             interrupt.request();
         }
-        int code =
-                Main.run(program, new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
+        int code = Main.run(new PrintWriter(out), new PrintWriter(err), interrupt, args.toArray(String[]::new));
         return new Ran(code, out.toString(), err.toString());
     }
 

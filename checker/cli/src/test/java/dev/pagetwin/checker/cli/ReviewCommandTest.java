@@ -6,13 +6,13 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.pagetwin.checker.catalogue.SeededBug;
-import dev.pagetwin.checker.cex.Counterexample;
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.review.Concern;
-import dev.pagetwin.checker.review.Review;
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.twin.Compare;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.review.Concern;
+import dev.pagetwin.checker.model.review.Review;
+import dev.pagetwin.checker.model.twin.Compare;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code pagetwin review}; {@link ReviewLarge} asks the rest of the postings, and the designs beside them. */
+/** {@code pagetwin review}; {@link ReviewLargeTest} asks the rest of the postings, and the designs beside them. */
 class ReviewCommandTest {
     /** Length of the shortest run for each answer that has no committed counterexample. */
     private static final Map<String, Integer> WITHHELD_STEPS = Map.of(

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;

@@ -2,8 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.ExitCode;
-import dev.pagetwin.checker.wasm.NeedsClang;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -11,11 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --source}, with a tag store of our own, from the compiler on. */
-@NeedsClang
+@Tag("tools")
 class SourceTest {
     @TempDir
     private Path temp;

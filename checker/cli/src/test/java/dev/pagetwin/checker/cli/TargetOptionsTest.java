@@ -2,9 +2,9 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.options.Pagetwin;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -52,7 +52,7 @@ class TargetOptionsTest {
     /** The target does not exist, so a command that uses it must fail just as one that rejects it. */
     @TestFactory
     List<DynamicTest> noCommandIgnoresATargetOption() {
-        CommandLine root = Commands.USER.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
+        CommandLine root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
         List<DynamicTest> tests = new ArrayList<>();
         for (String command : root.getSubcommands().keySet()) {
             for (String mode : MODES.getOrDefault(command, List.of(""))) {
@@ -82,7 +82,8 @@ class TargetOptionsTest {
                 rejected("replay " + UNUSE + " --kernel 6.12 --gdb", "--debug-info", "mm"),
                 rejected("list bugs", "--preset", "tiny-swap"),
                 rejected("shrink a.cex", "--baseline", "TEMP/known"),
-                rejected("check --steps 1 --resume TEMP", "--engine", "spark"),
+                rejected("check --steps 1", "--resume", "TEMP"),
+                rejected("check --steps 1 --threads 1", "--engine", "spark"),
                 rejected("shrink " + UNUSE + " --out TEMP", "--threads", "2"));
     }
 
@@ -122,13 +123,6 @@ class TargetOptionsTest {
                         .words())
                 .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile")
                 .containsPattern("\\(\\d+: a program of system calls needs --kernel or --linux\\)");
-    }
-
-    @Test
-    void aSlowMachineDoesNotMakeAResumableCheckInconclusive(@TempDir Path saved) {
-        Ran ran = Ran.of("check", "--for", "1ms", "--preset", "tiny-swap", "--resume", saved);
-        assertThat(ran.code()).as(ran.out()).isEqualTo(ExitCode.PASS);
-        assertThat(ran.words()).contains("steps past the time limit");
     }
 
     /** Every machine is too slow for one millisecond. */

@@ -3,9 +3,9 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.cex.AtomicFile;
-import dev.pagetwin.checker.options.Interrupt;
-import dev.pagetwin.checker.target.ExitCode;
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.common.host.AtomicFile;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -42,8 +42,7 @@ class UnwrittenTest {
         CheckedOutput results = new CheckedOutput(failing(message));
         PrintWriter out = new PrintWriter(results, false, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(new StringWriter());
-        assertThat(Main.run(Commands.USER, out, err, new Interrupt(err), "list", "bugs"))
-                .isEqualTo(ExitCode.PASS);
+        assertThat(Main.run(out, err, new Interrupt(err), "list", "bugs")).isEqualTo(ExitCode.PASS);
         return results;
     }
 

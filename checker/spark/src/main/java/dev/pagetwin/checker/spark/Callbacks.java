@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ClusterException;
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.cluster.ClusterException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.UUID;

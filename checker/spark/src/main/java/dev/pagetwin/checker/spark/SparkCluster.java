@@ -1,11 +1,13 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.engine.ModelSource;
-import dev.pagetwin.checker.engine.ProgressListener;
-import dev.pagetwin.checker.engine.SearchResult;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ClusterException;
-import dev.pagetwin.checker.search.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.cluster.ClusterException;
+import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.model.engine.ModelSource;
+import dev.pagetwin.checker.model.engine.ProgressListener;
+import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,7 +29,7 @@ import org.apache.spark.broadcast.Broadcast;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A {@link Cluster} backed by a Spark context. */
-final class SparkCluster implements Cluster {
+final class SparkCluster implements SearchCluster {
     /** Matches the local engine, so that both report the same traces. */
     private static final int PARTITIONS = 64;
 

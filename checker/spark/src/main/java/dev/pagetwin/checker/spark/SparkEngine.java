@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ClusterException;
-import dev.pagetwin.checker.search.cluster.ClusterOptions;
-import dev.pagetwin.checker.search.cluster.ClusterProvider;
+import dev.pagetwin.checker.common.cluster.ClusterException;
+import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.model.search.cluster.ClusterProvider;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -51,7 +51,7 @@ public final class SparkEngine implements ClusterProvider {
     }
 
     @Override
-    public Cluster connect(ClusterOptions terms) throws ClusterException {
+    public SearchCluster connect(ClusterOptions terms) throws ClusterException {
         if (System.getProperty(LOG_FILE) == null) {
             System.setProperty(LOG_FILE, LOGS);
         }

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.engine.SentKeys;
-import dev.pagetwin.checker.engine.ShuffleMessage;
-import dev.pagetwin.checker.engine.Slice;
-import dev.pagetwin.checker.engine.SliceWork;
+import dev.pagetwin.checker.model.engine.SentKeys;
+import dev.pagetwin.checker.model.engine.ShuffleMessage;
+import dev.pagetwin.checker.model.engine.Slice;
+import dev.pagetwin.checker.model.engine.SliceWork;
 import java.util.Iterator;
 import java.util.List;
 import org.apache.spark.api.java.function.FlatMapFunction2;

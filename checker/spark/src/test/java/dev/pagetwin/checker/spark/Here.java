@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.spark;
 
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,7 @@ public final class Here implements Closeable {
     private static final Duration EVERY = Duration.ofSeconds(10);
 
     private final int shards;
-    private Cluster cluster;
+    private SearchCluster cluster;
     private Standalone workers;
     private Path directory;
 
@@ -29,7 +29,7 @@ public final class Here implements Closeable {
     }
 
     /** The two threads, or workers. */
-    public Cluster cluster() throws IOException {
+    public SearchCluster cluster() throws IOException {
         if (cluster == null) {
             ClusterOptions threads = new ClusterOptions("local[2]", shards, null, EVERY, Map.of());
             cluster = new SparkEngine().connect(ON_WORKERS ? workers() : threads);

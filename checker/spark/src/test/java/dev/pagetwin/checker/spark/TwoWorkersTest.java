@@ -2,17 +2,18 @@ package dev.pagetwin.checker.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.design.Designs;
-import dev.pagetwin.checker.engine.ModelSource;
-import dev.pagetwin.checker.engine.Options;
-import dev.pagetwin.checker.engine.ProgressListener;
-import dev.pagetwin.checker.engine.Search;
-import dev.pagetwin.checker.engine.SearchResult;
-import dev.pagetwin.checker.search.DesignName;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.search.cluster.ClusterOptions;
-import dev.pagetwin.checker.search.pair.PairModelSource;
-import dev.pagetwin.checker.search.pair.Question;
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.engine.ModelSource;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.engine.ProgressListener;
+import dev.pagetwin.checker.model.engine.Search;
+import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Question;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ class TwoWorkersTest {
         standalone.close();
     }
 
-    private static Cluster connect(Duration every) throws IOException {
+    private static SearchCluster connect(Duration every) throws IOException {
         ClusterOptions terms =
                 new ClusterOptions(standalone.master(), SHARDS, saved().toUri().toString(), every, Standalone.conf());
         return new SparkEngine().connect(terms);
@@ -68,7 +69,7 @@ class TwoWorkersTest {
 
     @Test
     void presetsBugsAndJobsGiveTheSameResultsAsLocally() throws IOException {
-        try (Cluster cluster = connect(Duration.ofSeconds(1))) {
+        try (SearchCluster cluster = connect(Duration.ofSeconds(1))) {
             for (PairModelSource recipe : List.of(
                     recipe("tiny-adi-mremap", null),
                     recipe("tiny-adi-protect", null),
@@ -98,14 +99,15 @@ class TwoWorkersTest {
         PairModelSource holds = recipe("tiny-adi-protect", null);
         PairModelSource fails = recipe("tiny-unuse", "unuse-forgets-restore");
         for (Duration every : List.of(Duration.ZERO, Duration.ofHours(1))) {
-            try (Cluster cluster = connect(every)) {
+            try (SearchCluster cluster = connect(every)) {
                 assertThat(killing(cluster, holds, Set.of(4, 10, 16))).hasToString(here(holds));
                 assertThat(killing(cluster, fails, Set.of(2, 5, 8))).hasToString(here(fails));
             }
         }
     }
 
-    private static SearchResult killing(Cluster cluster, ModelSource source, Set<Integer> levels) throws IOException {
+    private static SearchResult killing(SearchCluster cluster, ModelSource source, Set<Integer> levels)
+            throws IOException {
         List<Integer> killed = new ArrayList<>();
         SearchResult found = cluster.explore(source, progress -> {
             if (levels.contains(progress.depth())) {

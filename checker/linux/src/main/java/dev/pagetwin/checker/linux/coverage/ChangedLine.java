@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.Output;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
-import dev.pagetwin.checker.text.Phrases;
-import dev.pagetwin.checker.text.Wrap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

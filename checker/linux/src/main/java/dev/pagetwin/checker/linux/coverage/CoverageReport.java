@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.coverage;
 
 import com.google.gson.JsonObject;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
-import dev.pagetwin.checker.report.Json;
-import dev.pagetwin.checker.text.Phrases;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

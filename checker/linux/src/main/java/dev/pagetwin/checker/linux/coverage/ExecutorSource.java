@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.cex.Resource;
-import dev.pagetwin.checker.kernel.vm.Trace;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.linux.vm.Trace;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

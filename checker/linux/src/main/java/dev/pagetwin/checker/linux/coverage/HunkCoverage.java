@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.coverage;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.text.Phrases;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.csource.SourceFile;
-import dev.pagetwin.checker.csource.SourceFunction;
-import dev.pagetwin.checker.csource.Token;
-import dev.pagetwin.checker.csource.Unit;
-import dev.pagetwin.checker.csource.Unit.Kind;
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.common.csyntax.Unit.Kind;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;

@@ -3,10 +3,10 @@ package dev.pagetwin.checker.linux.coverage;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;

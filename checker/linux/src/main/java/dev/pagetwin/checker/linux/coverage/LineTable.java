@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.host.Checksums;
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import dev.pagetwin.checker.linux.vm.Trace;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

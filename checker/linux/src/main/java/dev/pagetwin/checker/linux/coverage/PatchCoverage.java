@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.csource.SourceFile;
-import dev.pagetwin.checker.csource.SourceFunction;
-import dev.pagetwin.checker.csource.Token;
-import dev.pagetwin.checker.csource.Unit;
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.linux.build.Build;
-import dev.pagetwin.checker.linux.build.Formula;
-import dev.pagetwin.checker.linux.build.Guards;
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import dev.pagetwin.checker.common.csyntax.Token;
+import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.kbuild.Formula;
+import dev.pagetwin.checker.linux.kbuild.Guards;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;

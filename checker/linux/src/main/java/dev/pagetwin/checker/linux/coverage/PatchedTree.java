@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.csource.SourceFile;
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.linux.build.Build;
-import dev.pagetwin.checker.linux.build.Kconfig;
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.kbuild.Kconfig;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.Toolchain;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.linux.build.Formula;
+import dev.pagetwin.checker.linux.kbuild.Formula;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.csource.SourceFile;
-import dev.pagetwin.checker.csource.Unit;
-import dev.pagetwin.checker.csource.Unit.Kind;
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.Unit;
+import dev.pagetwin.checker.common.csyntax.Unit.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import dev.pagetwin.checker.linux.vm.Trace;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

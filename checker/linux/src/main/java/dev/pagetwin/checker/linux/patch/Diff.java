@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.patch;
 
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -23,26 +23,26 @@ final class MailThread {
     /** Above any number in a subject. */
     private static final int UNNUMBERED = 10_000;
 
-    private final List<Mail> mails;
-    private final SortedMap<Integer, Mail> chosen = new TreeMap<>();
+    private final List<PatchMail> mails;
+    private final SortedMap<Integer, PatchMail> chosen = new TreeMap<>();
 
-    private MailThread(List<Mail> mails) {
+    private MailThread(List<PatchMail> mails) {
         this.mails = mails;
     }
 
     /** The patches to apply. They keep their order, except that those of one thread go by their numbers. */
-    static List<Mail> choose(List<Mail> mails, Notes notes) {
-        List<Mail> candidates = mails.stream()
+    static List<PatchMail> choose(List<PatchMail> mails, Notes notes) {
+        List<PatchMail> candidates = mails.stream()
                 .filter(mail -> mail.hasDiff() && !introduces(mail, mails))
                 .toList();
-        SortedMap<Integer, Mail> series = new TreeMap<>();
+        SortedMap<Integer, PatchMail> series = new TreeMap<>();
         for (List<Integer> positions : threads(mails)) {
             MailThread thread =
                     new MailThread(positions.stream().map(mails::get).toList());
-            List<Mail> latest = thread.latest(candidates);
-            Iterator<Mail> next = latest.iterator();
+            List<PatchMail> latest = thread.latest(candidates);
+            Iterator<PatchMail> next = latest.iterator();
             for (int position : positions) {
-                Mail mail = mails.get(position);
+                PatchMail mail = mails.get(position);
                 if (latest.contains(mail) && next.hasNext()) {
                     series.put(position, next.next());
                 } else if (mail.hasDiff() || !mail.subject().isReply()) {
@@ -59,15 +59,15 @@ final class MailThread {
     }
 
     /** The diff in a cover letter is an interdiff, unless the letter comes without its patches. */
-    private static boolean introduces(Mail mail, List<Mail> mails) {
+    private static boolean introduces(PatchMail mail, List<PatchMail> mails) {
         return mail.subject().isCoverLetter()
                 && mails.stream()
-                        .map(Mail::subject)
+                        .map(PatchMail::subject)
                         .anyMatch(other -> other.number() > 0 && other.inSeriesOf(mail.subject()));
     }
 
     /** The positions of the mails that are linked by their ids. */
-    private static List<List<Integer>> threads(List<Mail> mails) {
+    private static List<List<Integer>> threads(List<PatchMail> mails) {
         record Linked(Set<String> ids, List<Integer> positions) {}
         List<Linked> threads = new ArrayList<>();
         for (int i = 0; i < mails.size(); i++) {
@@ -90,20 +90,20 @@ final class MailThread {
                 .toList();
     }
 
-    private List<Mail> latest(List<Mail> candidates) {
-        List<Mail> withDiff = mails.stream().filter(candidates::contains).toList();
+    private List<PatchMail> latest(List<PatchMail> candidates) {
+        List<PatchMail> withDiff = mails.stream().filter(candidates::contains).toList();
         // A diff in a reply is a reviewer's suggestion, unless it is all there is.
         boolean onlyReplies = withDiff.stream().allMatch(mail -> mail.subject().isReply());
-        List<Mail> pending = withDiff.stream()
+        List<PatchMail> pending = withDiff.stream()
                 .filter(mail -> onlyReplies || !mail.subject().isReply())
-                .sorted(Comparator.comparing(Mail::date))
+                .sorted(Comparator.comparing(PatchMail::date))
                 .collect(Collectors.toCollection(ArrayList::new));
         while (!pending.isEmpty()) {
-            Subject first = pending.get(0).subject();
+            SubjectLine first = pending.get(0).subject();
             if (first.total() <= 1) {
                 takeSingle(pending.remove(0));
             } else {
-                List<Mail> revision = pending.stream()
+                List<PatchMail> revision = pending.stream()
                         .filter(mail -> mail.subject().inSeriesOf(first))
                         .toList();
                 pending.removeAll(revision);
@@ -114,12 +114,12 @@ final class MailThread {
     }
 
     /** A whole revision replaces all before it. Some of its patches alone replace those with their numbers. */
-    private void takeNumbered(Subject first, List<Mail> revision) {
+    private void takeNumbered(SubjectLine first, List<PatchMail> revision) {
         boolean whole = IntStream.rangeClosed(1, first.total())
                         .allMatch(number -> revision.stream()
                                 .anyMatch(mail -> mail.subject().number() == number))
                 || mails.stream()
-                        .map(Mail::subject)
+                        .map(PatchMail::subject)
                         .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
         if (whole || place(mail -> mail.subject().total() == first.total()).isEmpty()) {
             chosen.clear();
@@ -131,9 +131,9 @@ final class MailThread {
      * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it,
      * or else all earlier versions. Any other patch is a follow-up.
      */
-    private void takeSingle(Mail patch) {
-        Subject subject = patch.subject();
-        Predicate<Mail> outdated =
+    private void takeSingle(PatchMail patch) {
+        SubjectLine subject = patch.subject();
+        Predicate<PatchMail> outdated =
                 mail -> subject.revision().follows(mail.subject().revision());
         Optional<Integer> place = place(mail -> mail.subject().title().equalsIgnoreCase(subject.title()))
                 .or(() -> chosen.values().stream()
@@ -146,7 +146,7 @@ final class MailThread {
         chosen.put(place.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
     }
 
-    private Optional<Integer> place(Predicate<Mail> test) {
+    private Optional<Integer> place(Predicate<PatchMail> test) {
         return chosen.entrySet().stream()
                 .filter(entry -> test.test(entry.getValue()))
                 .map(Map.Entry::getKey)

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.patch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
@@ -29,14 +29,14 @@ record PatchFiles(Git git, Notes notes) {
     private static final int MAX_UNPACKED_MEGABYTES = 128;
 
     /** The mails in parts, each of which may hold threads. A quilt series has fixed the order, so each file is a part. */
-    List<List<Mail>> read(Path path) throws IOException {
+    List<List<PatchMail>> read(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
-            return path.endsWith(QUILT_SERIES) && mails(path).stream().noneMatch(Mail::hasDiff)
+            return path.endsWith(QUILT_SERIES) && mails(path).stream().noneMatch(PatchMail::hasDiff)
                     ? read(Directories.parent(path.toAbsolutePath()))
                     : List.of(mails(path));
         }
         if (MAILDIR.stream().map(path::resolve).allMatch(Files::isDirectory)) {
-            List<Mail> mails = new ArrayList<>();
+            List<PatchMail> mails = new ArrayList<>();
             for (String part : MAILDIR) {
                 read(path.resolve(part)).forEach(mails::addAll);
             }
@@ -57,7 +57,7 @@ record PatchFiles(Git git, Notes notes) {
                 .filter(entry -> !entry.equals(quilt) && files.stream().noneMatch(file -> file.startsWith(entry)))
                 .forEach(entry -> notes.add(
                         Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : "")));
-        List<List<Mail>> parts = new ArrayList<>();
+        List<List<PatchMail>> parts = new ArrayList<>();
         for (Path file : files) {
             parts.add(mails(file));
         }
@@ -91,18 +91,18 @@ record PatchFiles(Git git, Notes notes) {
         return files;
     }
 
-    private List<Mail> mails(Path file) throws IOException {
+    private List<PatchMail> mails(Path file) throws IOException {
         try (InputStream in = new FileInputStream(file.toFile())) {
             return mails(Directories.name(file), in);
         }
     }
 
-    List<Mail> mails(String name, InputStream in) throws IOException {
+    List<PatchMail> mails(String name, InputStream in) throws IOException {
         // readAllBytes() seeks, which a pipe refuses.
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         in.transferTo(bytes);
         String text = bytes.toString(ISO_8859_1);
-        return Mail.split(git, name, text.startsWith(GZIP_MAGIC) ? gunzip(name, bytes.toByteArray()) : text);
+        return PatchMail.split(git, name, text.startsWith(GZIP_MAGIC) ? gunzip(name, bytes.toByteArray()) : text);
     }
 
     private static String gunzip(String name, byte[] bytes) {

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.patch;
 
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.patch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

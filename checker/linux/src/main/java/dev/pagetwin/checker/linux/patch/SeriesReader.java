@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.patch;
 
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -67,14 +67,14 @@ public final class SeriesReader {
         return versions.series(name, notes.lines(), git);
     }
 
-    private void apply(String name, List<List<Mail>> parts) throws IOException {
-        List<Mail> series = parts.stream()
+    private void apply(String name, List<List<PatchMail>> parts) throws IOException {
+        List<PatchMail> series = parts.stream()
                 .flatMap(mails -> MailThread.choose(mails, notes).stream())
                 .toList();
         if (series.isEmpty()) {
             throw new BadInput(name + ": found no patch, expected a unified diff or mails that hold one");
         }
-        for (Mail mail : parts.stream().flatMap(List::stream).toList()) {
+        for (PatchMail mail : parts.stream().flatMap(List::stream).toList()) {
             boolean coverLetter = mail.subject().isCoverLetter()
                     && series.stream().anyMatch(patch -> patch.subject().inSeriesOf(mail.subject()));
             if (!mail.baseCommit().isEmpty() && (coverLetter || series.contains(mail))) {

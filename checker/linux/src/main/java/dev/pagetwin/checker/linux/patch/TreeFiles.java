@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.patch;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.host.Directories;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.patch;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.pagetwin.checker.host.SetupException;
-import dev.pagetwin.checker.host.Subprocess;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.repro;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.vm.Setting;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.vm.Setting;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -86,8 +86,8 @@ final class MainFunction {
             add("if (!access(\"" + setting.path() + "\", F_OK))");
             add("\t" + set(setting.path(), setting.value()));
         }
-        for (String row : Templates.of(program.setup())) {
-            add("CHECK(" + Templates.fill(row, values(program.setup())) + ");");
+        for (String row : CTemplates.of(program.setup())) {
+            add("CHECK(" + CTemplates.fill(row, values(program.setup())) + ");");
         }
         setThp(program.setup());
     }
@@ -201,7 +201,7 @@ final class MainFunction {
     }
 
     private String expression(Call call) throws NoShortForm {
-        return Templates.fill(Templates.of(call).get(0), values(call));
+        return CTemplates.fill(CTemplates.of(call).get(0), values(call));
     }
 
     /** The values of all placeholders for a call. In an access, {@code i} counts pages and {@code g} granules. */

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.linux.repro;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.text.Wrap;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
@@ -40,18 +40,18 @@ record ShortReproducer(String source, List<String> arguments) {
         List<String> statements =
                 main.statements(observations(runner, cex.finding().program()));
         String code = "main\n" + String.join("\n", statements);
-        String helpers = String.join("\n", Templates.helpers(code, main.values(setup)));
+        String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
         List<String> arguments = new ArrayList<>();
-        if (Templates.uses(helpers, "configure")) {
+        if (CTemplates.uses(helpers, "configure")) {
             arguments.add("--configure");
         }
-        if (Templates.uses(helpers, "device")) {
+        if (CTemplates.uses(helpers, "device")) {
             arguments.add(DEVICE);
         }
         Stream<String> about = Stream.of(
                 "Fails on Linux " + cex.kernel() + " (arm64) with the patch, and passes without it: " + failure.title()
                         + "."
-                        + (Templates.uses(helpers, "sysinfo")
+                        + (CTemplates.uses(helpers, "sysinfo")
                                 ? " Swap device: " + Arg.SWAP.text(setup.get(Arg.SWAP)) + "."
                                 : ""),
                 "cc -o repro FILE.c && ./repro " + String.join(" ", arguments));

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.replay.KernelInput;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.debug.GdbSession;
-import dev.pagetwin.checker.kernel.debug.Recorder;
-import dev.pagetwin.checker.kernel.debug.Recording;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.coverage.Stacks;
-import dev.pagetwin.checker.target.TestResult;
+import dev.pagetwin.checker.linux.debug.GdbSession;
+import dev.pagetwin.checker.linux.debug.Recorder;
+import dev.pagetwin.checker.linux.debug.Recording;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.search.Corpus;
-import dev.pagetwin.checker.kernel.search.JobResult;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.JobResult;
 import java.util.HashSet;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;

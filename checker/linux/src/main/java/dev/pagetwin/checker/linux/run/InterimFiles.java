@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Bugs;
-import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Bugs;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;

@@ -1,9 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.run.CexFiles;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.cex.KernelMail;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.model.input.CexFiles;
 import java.nio.file.Path;
 
 /** Reads counterexamples for a whole kernel. */
@@ -22,7 +23,7 @@ public final class KernelInputs {
     /** Reads a file or a mail, or standard input for {@code -}. */
     public static KernelInput read(Path file) {
         CexFiles.Input input = CexFiles.input(file);
-        KernelCex calls = input.kernel();
+        KernelCex calls = KernelMail.find(input.name(), input.bytes());
         return calls == null
                 ? new KernelInput.Steps(input.name(), input.steps().counterexample())
                 : new KernelInput.Calls(input.name(), calls);

@@ -1,19 +1,19 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Judge;
-import dev.pagetwin.checker.kernel.triage.Judgement;
-import dev.pagetwin.checker.kernel.triage.Signature;
-import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Baseline;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Judge;
+import dev.pagetwin.checker.linux.triage.Judgement;
+import dev.pagetwin.checker.linux.triage.Signature;
+import dev.pagetwin.checker.linux.vm.GuestException;
 import dev.pagetwin.spec.syscall.Program;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -67,7 +67,7 @@ record KernelRun(
             if (slow != null) {
                 summary.line(Topic.NOTE, "each return to the initial state costs a boot: " + slow);
             }
-            Capabilities kernel = Probe.features(runner);
+            Capabilities kernel = FeatureProbe.features(runner);
             List<Signature> baseline = baseline(target, context, summary);
             Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
             run = new KernelRun(

@@ -1,38 +1,38 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.host.Digest;
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.calls.Promise;
-import dev.pagetwin.checker.kernel.campaign.Campaign;
-import dev.pagetwin.checker.kernel.campaign.Journal;
-import dev.pagetwin.checker.kernel.campaign.Store;
-import dev.pagetwin.checker.kernel.compare.Comparison;
-import dev.pagetwin.checker.kernel.oracle.KernelFunction;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.kernel.search.Budget;
-import dev.pagetwin.checker.kernel.search.Corpus;
-import dev.pagetwin.checker.kernel.search.Engine;
-import dev.pagetwin.checker.kernel.search.Index;
-import dev.pagetwin.checker.kernel.search.Kernels;
-import dev.pagetwin.checker.kernel.search.Patch;
-import dev.pagetwin.checker.kernel.search.Scheduler;
-import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.kernel.search.Strategy.Name;
-import dev.pagetwin.checker.kernel.search.Transition;
-import dev.pagetwin.checker.kernel.state.Dice;
-import dev.pagetwin.checker.kernel.state.StartState;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.strategy.BreadthFirst;
-import dev.pagetwin.checker.kernel.strategy.FaultInjection;
-import dev.pagetwin.checker.kernel.strategy.Races;
-import dev.pagetwin.checker.kernel.strategy.RandomPrograms;
-import dev.pagetwin.checker.kernel.strategy.Replay;
-import dev.pagetwin.checker.kernel.strategy.SlowPaths;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.kernel.vm.VmPool;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.compare.Comparison;
+import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.Index;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.campaign.Campaign;
+import dev.pagetwin.checker.linux.search.campaign.Journal;
+import dev.pagetwin.checker.linux.search.campaign.Store;
+import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
+import dev.pagetwin.checker.linux.search.strategy.FaultInjection;
+import dev.pagetwin.checker.linux.search.strategy.Races;
+import dev.pagetwin.checker.linux.search.strategy.RandomPrograms;
+import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
+import dev.pagetwin.checker.linux.search.strategy.SlowPaths;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.linux.vm.VmPool;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -58,7 +58,7 @@ final class KernelSearch {
      */
     record Tree(
             BuiltSeries kernels,
-            Budget index,
+            SearchBudget index,
             UnaryOperator<Capabilities> features,
             SearchReport.Policy policy,
             Predicate<BitSet> incomplete,
@@ -106,9 +106,11 @@ final class KernelSearch {
     }
 
     /** The budget that the user's options leave of a default one. */
-    static Budget budget(RunContext context, Budget standard) {
+    static SearchBudget budget(RunContext context, SearchBudget standard) {
         Long steps = context.budget().steps();
-        return steps != null ? Budget.of(steps) : context.budget().time() == null ? standard : Budget.UNLIMITED;
+        return steps != null
+                ? SearchBudget.of(steps)
+                : context.budget().time() == null ? standard : SearchBudget.UNLIMITED;
     }
 
     /** Searches with the chosen strategies, within a budget. {@code tree} is null for a kernel image. */
@@ -140,7 +142,7 @@ final class KernelSearch {
         List<String> files = tree == null ? List.of() : tree.kernels.changedFiles();
         Map<Name, Strategy> strategies = new EnumMap<>(Name.class);
         strategies.put(Name.BREADTH_FIRST, BreadthFirst.sampling(corpus, starts, seeds, dice.split(), mechanisms));
-        strategies.put(Name.REPLAY, new Replay(inputs, redundant, dice.split()).with(Promise.ALL));
+        strategies.put(Name.REPLAY, new SavedPrograms(inputs, redundant, dice.split()).with(Promise.ALL));
         strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, seeds, dice.split()));
         strategies.put(Name.RACES, new Races(corpus, dice.split()));
         strategies.put(Name.RANDOM, new RandomPrograms(corpus, starts, dice.split()));
@@ -158,7 +160,7 @@ final class KernelSearch {
         }
         Triage triage = new Triage(run, target.failFast(), tree == null ? ran -> false : tree.incomplete);
         Stream.ofNullable(index).forEach(known -> known.failures().forEach(triage::failsOnBase));
-        Budget budget = budget(context, tree == null ? Budget.FOR_KERNEL : Budget.FOR_PATCH);
+        SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         search(strategies, budget, triage, starts, 0, tree == null ? SearchReport.Policy.LENIENT : tree.policy);
     }
 
@@ -180,12 +182,18 @@ final class KernelSearch {
         if (corpus.kernels().directed()) {
             strategies.put(Name.FAULT_INJECTION, new FaultInjection(corpus, List.of(), new Dice(seed)));
         }
-        search(strategies, Budget.UNLIMITED, new Triage(run, true, ran -> false), starts, request.depth(), policy);
+        search(
+                strategies,
+                SearchBudget.UNLIMITED,
+                new Triage(run, true, ran -> false),
+                starts,
+                request.depth(),
+                policy);
     }
 
     private void search(
             Map<Name, Strategy> strategies,
-            Budget budget,
+            SearchBudget budget,
             Triage triage,
             List<StartState> starts,
             int depth,
@@ -248,7 +256,7 @@ final class KernelSearch {
             strategies.put(
                     Name.BREADTH_FIRST,
                     BreadthFirst.sampling(all, starts, List.of(), dice.split(), BreadthFirst.Mechanism.INDEX));
-            strategies.put(Name.REPLAY, new Replay(inputs, Set.of(), dice.split()));
+            strategies.put(Name.REPLAY, new SavedPrograms(inputs, Set.of(), dice.split()));
             strategies.put(Name.FAULT_INJECTION, new FaultInjection(all, List.of(), dice.split()));
             strategies.put(Name.RANDOM, new RandomPrograms(all, starts, dice.split()));
             new Scheduler(all, strategies)

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.kernel.vm.VmPool;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.RunResult;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.linux.vm.VmPool;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.kernel.vm.Protocol;
-import dev.pagetwin.checker.kernel.vm.Setting;
-import dev.pagetwin.checker.kernel.vm.Trace;
-import dev.pagetwin.checker.kernel.vm.Vm;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.coverage.Knob;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.Protocol;
+import dev.pagetwin.checker.linux.vm.Setting;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.Vm;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import java.util.ArrayList;

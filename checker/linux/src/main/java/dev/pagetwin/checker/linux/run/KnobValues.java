@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.vm.Setting;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.target.Baseline;
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.vm.Setting;
+import dev.pagetwin.checker.linux.vm.VmConfig;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

@@ -1,41 +1,41 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.host.Directories;
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.compare.Change;
-import dev.pagetwin.checker.kernel.fetch.Toolchain;
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Probe;
-import dev.pagetwin.checker.kernel.oracle.Regression;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.replay.KernelInput;
-import dev.pagetwin.checker.kernel.search.Budget;
-import dev.pagetwin.checker.kernel.state.State;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.triage.Timing;
-import dev.pagetwin.checker.kernel.vm.GuestException;
-import dev.pagetwin.checker.kernel.vm.Setting;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.kernel.vm.VmPool;
-import dev.pagetwin.checker.linux.build.Build;
-import dev.pagetwin.checker.linux.build.ProgramBuilder;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.compare.Change;
 import dev.pagetwin.checker.linux.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.coverage.Knob;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.coverage.Stacks;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.FeatureProbe;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.replay.KernelInput;
 import dev.pagetwin.checker.linux.repro.Reproducers;
-import dev.pagetwin.checker.stop.Unsupported;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Timing;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.Setting;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.linux.vm.VmPool;
+import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ final class LinuxRun implements AutoCloseable {
     /** What the searches of one command share, and have found and run so far. */
     private static final class Shared {
         /** That of the first search, so that the further ones use its index. */
-        final Budget indexBudget;
+        final SearchBudget indexBudget;
 
         final List<TestResult> tests = new ArrayList<>();
         final BitSet ran = new BitSet();
@@ -95,7 +95,7 @@ final class LinuxRun implements AutoCloseable {
         /** These have run deleted lines, on the base alone. */
         final List<State> leads = new ArrayList<>();
 
-        Shared(Budget indexBudget) {
+        Shared(SearchBudget indexBudget) {
             this.indexBudget = indexBudget;
         }
     }
@@ -132,18 +132,19 @@ final class LinuxRun implements AutoCloseable {
         // Only a long campaign is to differ from the last one.
         boolean repeats = given.budget().time() == null && search.resume() == null;
         RunContext context = repeats && !search.seeded() ? given.withSeed(kernels.seed()) : given;
-        Shared all = new Shared(KernelSearch.budget(given, Budget.FOR_PATCH).forIndex());
+        Shared all =
+                new Shared(KernelSearch.budget(given, SearchBudget.FOR_PATCH).forIndex());
         return new LinuxRun(kernels, context, search, summary, KnobValues.NONE, all);
     }
 
     /** A further search on the same kernels, with a summary of its own. It has the {@code whole} budget once more, or a quarter. */
     private LinuxRun further(KnobValues other, boolean whole) {
         Long steps = context.budget().steps();
-        long first = steps == null ? Budget.FOR_PATCH.steps() : steps;
+        long first = steps == null ? SearchBudget.FOR_PATCH.steps() : steps;
         Long quarter = Math.max(Math.min(first, MIN_STEPS), first / 4);
         String name = other.equals(KnobValues.NONE) ? "for deleted lines" : "with other knob values";
         RunContext next = new RunContext(
-                new dev.pagetwin.checker.target.Budget(null, whole ? steps : quarter),
+                new dev.pagetwin.checker.common.result.Budget(null, whole ? steps : quarter),
                 search.seeded() ? context.seed() : kernels.seed(),
                 context.threads(),
                 context.out(),
@@ -347,7 +348,7 @@ final class LinuxRun implements AutoCloseable {
     /** Only a feature that the patched kernel lacks can have been lost, so the base is asked for no others. */
     private Capabilities featuresOf(Base base, Capabilities patched) {
         try {
-            return Probe.features(base.runner(), feature -> !patched.has(feature));
+            return FeatureProbe.features(base.runner(), feature -> !patched.has(feature));
         } catch (GuestException | Runner.Crash e) {
             summary.add(TestResult.of("base", Verdict.INCONCLUSIVE, "cannot be probed: " + e.getMessage()));
             return patched;
@@ -612,7 +613,7 @@ final class LinuxRun implements AutoCloseable {
 
     private PatchVerdict.Culprit blameAtBoot(TestResult failure, Base base) {
         return firstFailing(failure.name().equals(KernelRun.BOOT) ? Verdict.FAIL : Verdict.SKIP, runner -> {
-            Capabilities features = Probe.features(runner);
+            Capabilities features = FeatureProbe.features(runner);
             return PatchVerdict.atBoot(failure, featuresOf(base, features), features) == Verdict.FAIL;
         });
     }

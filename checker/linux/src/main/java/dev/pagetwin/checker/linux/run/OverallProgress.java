@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.search.Progress;
-import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
 
 /**
  * One measure of progress for all stages of a run on a kernel, which never goes backwards. Which stages will run is not

@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.text.KernelCexText;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.cex.KernelCexText;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.coverage.HunkCoverage;
-import dev.pagetwin.checker.linux.html.KernelCexPage;
 import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.report.KernelCexPage;
 import dev.pagetwin.checker.linux.repro.Reproducers;
-import dev.pagetwin.checker.target.Output;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.text.Wrap;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.calls.Capabilities;
-import dev.pagetwin.checker.kernel.triage.Finding;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.linux.triage.Finding;
 import dev.pagetwin.spec.syscall.Arg;
 import java.util.List;
 import java.util.function.Function;

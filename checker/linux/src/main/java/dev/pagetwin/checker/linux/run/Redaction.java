@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.search.Transition;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Finding;
 import java.util.List;
 
 /** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.campaign.Campaign;
-import dev.pagetwin.checker.kernel.campaign.ClusterEngine;
-import dev.pagetwin.checker.kernel.fetch.KernelCache;
-import dev.pagetwin.checker.kernel.fetch.Mirror;
-import dev.pagetwin.checker.kernel.search.Engine;
-import dev.pagetwin.checker.kernel.search.Kernels;
-import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.search.cluster.Cluster;
-import dev.pagetwin.checker.target.RunContext;
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.campaign.Campaign;
+import dev.pagetwin.checker.linux.search.campaign.ClusterEngine;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
 import java.nio.file.Path;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;

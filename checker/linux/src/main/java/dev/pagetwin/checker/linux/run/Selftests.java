@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.linux.build.UserProgram;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.kbuild.UserProgram;
 import dev.pagetwin.checker.linux.patch.Overlay;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.target.BadInput;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

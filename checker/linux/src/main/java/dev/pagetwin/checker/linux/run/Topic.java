@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.target.Output;
+import dev.pagetwin.checker.common.result.Output;
 
 /** The rows of a report, in their order: what is wrong, what was not tested, and then what was. */
 enum Topic {

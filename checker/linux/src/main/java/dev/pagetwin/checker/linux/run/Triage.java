@@ -1,18 +1,18 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.kernel.compare.Comparison;
-import dev.pagetwin.checker.kernel.search.Budget;
-import dev.pagetwin.checker.kernel.search.Corpus;
-import dev.pagetwin.checker.kernel.search.Engine;
-import dev.pagetwin.checker.kernel.search.JobResult;
-import dev.pagetwin.checker.kernel.search.Scheduler;
-import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.kernel.search.Subject;
-import dev.pagetwin.checker.kernel.triage.Bug;
-import dev.pagetwin.checker.kernel.triage.Bugs;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.compare.Comparison;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Scheduler;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Bugs;
+import dev.pagetwin.checker.linux.triage.Finding;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -56,7 +56,7 @@ final class Triage implements Scheduler.Listener {
      * @return null if it has {@link #endedEarly}: nobody then waits for the rest
      */
     @Nullable
-    Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, Budget budget, LongSupplier saved) {
+    Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget, LongSupplier saved) {
         reused = saved;
         start = System.nanoTime();
         boolean whole = false;

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.cex.Counterexamples;
-import dev.pagetwin.checker.kernel.litmus.Litmus;
-import dev.pagetwin.checker.linux.build.ProgramBuilder;
-import dev.pagetwin.checker.linux.build.UserProgram;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.PatchCoverage;
+import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.litmus.Litmus;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.run.CexFiles;
-import dev.pagetwin.checker.target.BadInput;
-import dev.pagetwin.checker.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.input.CexFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.target.RunContext;
-import dev.pagetwin.checker.target.RunResult;
-import dev.pagetwin.checker.target.Target;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.Target;
 import java.nio.file.Path;
 import java.util.List;
 

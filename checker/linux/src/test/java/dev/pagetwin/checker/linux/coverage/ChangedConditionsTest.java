@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.linux.build.Build;
+import dev.pagetwin.checker.linux.kbuild.Build;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;

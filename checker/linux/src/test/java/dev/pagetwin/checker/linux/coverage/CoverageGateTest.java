@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.patch.Series;
-import dev.pagetwin.checker.target.TestResult;
-import dev.pagetwin.checker.target.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.target.Verdict;
+import dev.pagetwin.checker.common.result.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;

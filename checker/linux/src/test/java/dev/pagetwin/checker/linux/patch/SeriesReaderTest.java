@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.patch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.target.BadInput;
+import dev.pagetwin.checker.common.result.BadInput;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,17 +2,17 @@ package dev.pagetwin.checker.linux.repro;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.host.Subprocess;
-import dev.pagetwin.checker.kernel.fetch.Setup;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.text.CReproducer;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.vm.SnapshotTest;
-import dev.pagetwin.checker.kernel.vm.VmConfig;
-import dev.pagetwin.checker.linux.build.ProgramBuilder;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.cex.CReproducer;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.patch.Overlay;
-import dev.pagetwin.checker.search.Progress;
-import dev.pagetwin.checker.stop.Stop;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.vm.SnapshotTest;
+import dev.pagetwin.checker.linux.vm.VmConfig;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Violation.Kind;
@@ -24,15 +24,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles every template, and runs it on Debian's 6.12. Some rows expect a wrong value, so that their programs fail. */
-@EnabledIfSystemProperty(
-        named = "pagetwin.kernel",
-        matches = "true",
-        disabledReason = "downloads QEMU and boots kernels; run with -Pkernel")
+@Tag("qemu")
 class ReproducerKernelTest {
     /** The program; the kind, page, granule, found and allowed value of its failure; the arguments; the exit status. */
     static final String ROWS = """

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.linux.repro;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.pagetwin.checker.kernel.oracle.Failure;
-import dev.pagetwin.checker.kernel.oracle.Runner;
-import dev.pagetwin.checker.kernel.text.KernelCex;
-import dev.pagetwin.checker.kernel.triage.Finding;
-import dev.pagetwin.checker.kernel.vm.FakeKernel;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.CallType;
 import dev.pagetwin.spec.syscall.Program;
@@ -43,7 +43,7 @@ class ShortReproducerTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SETUP")
     void everyCallHasATemplateOrAReason(CallType type) {
         try {
-            assertThat(Templates.of(Call.of(type))).isNotEmpty();
+            assertThat(CTemplates.of(Call.of(type))).isNotEmpty();
         } catch (NoShortForm e) {
             assertThat(e).hasMessageStartingWith("it needs ");
             return;

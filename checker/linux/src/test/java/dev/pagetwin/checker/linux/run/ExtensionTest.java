@@ -2,9 +2,9 @@ package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.kernel.search.FakeSearch;
-import dev.pagetwin.checker.kernel.search.Strategy;
-import dev.pagetwin.checker.kernel.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
 import dev.pagetwin.spec.syscall.CallType;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -1,0 +1,10 @@
+#!/bin/bash
+# classpath.sh: builds the benchmarks, and prints their class path.
+set -u
+bench=$(cd "$(dirname "$0")" && pwd)
+cd "$bench/../.." || exit 2
+if ! mvn -q -B -Pquick '-P!full' -pl checker/bench -am package >&2; then
+  echo "classpath.sh: cannot build the benchmarks" >&2
+  exit 2
+fi
+echo "$bench/target/classes:$(<"$bench/target/bench.classpath")"

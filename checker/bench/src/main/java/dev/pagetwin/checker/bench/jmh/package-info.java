@@ -1,0 +1,2 @@
+/** Benchmarks of the reference implementation. */
+package dev.pagetwin.checker.bench.jmh;

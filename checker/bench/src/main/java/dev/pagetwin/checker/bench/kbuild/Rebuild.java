@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.bench.kbuild;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.kbuild.Build;
+import dev.pagetwin.checker.linux.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.patch.SeriesReader;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import java.nio.file.Path;
+
+/** Rebuild CACHE TREE [SERIES]: the build of {@code check --linux} and nothing else, for rebuild.sh. */
+final class Rebuild {
+    public static void main(String[] arguments) throws Exception {
+        KernelCache cache = KernelCache.at(Path.of(arguments[0]));
+        Path tree = Path.of(arguments[1]);
+        Mirror mirror = new Mirror(null, Mirror.KEYRING, false);
+        Toolchain tools = new Setup(cache, mirror, System.err::println, doing -> {}, Stop.NEVER).toolchain();
+        Series series = SeriesReader.read(tree, arguments.length > 2 ? arguments[2] : null, System.in);
+        long start = System.nanoTime();
+        Progress log = (what, done, all) -> System.err.printf("%.1f s: %s%n", (System.nanoTime() - start) / 1e9, what);
+        KernelBuilder builder = new KernelBuilder(tree, null, false, cache.root(), tools, log, Stop.NEVER);
+        builder.compileChanged(series);
+        Build base = builder.build(series, series.base());
+        Build patched = builder.build(series, series.patched());
+        // The builder of an older checkout has nothing to close.
+        if ((Object) builder instanceof AutoCloseable open) {
+            open.close();
+        }
+        System.out.println(base.compiled() + patched.compiled() + " " + patched.image());
+    }
+}

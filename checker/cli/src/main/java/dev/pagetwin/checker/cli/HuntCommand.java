@@ -1,0 +1,192 @@
+package dev.pagetwin.checker.cli;
+
+import dev.pagetwin.checker.cli.options.BudgetOptions;
+import dev.pagetwin.checker.cli.options.Command;
+import dev.pagetwin.checker.cli.options.Converters;
+import dev.pagetwin.checker.cli.options.Names;
+import dev.pagetwin.checker.cli.options.Reports;
+import dev.pagetwin.checker.cli.options.SeedOptions;
+import dev.pagetwin.checker.cli.run.Failures;
+import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.html.CexPage;
+import dev.pagetwin.checker.model.html.CexReportData;
+import dev.pagetwin.checker.model.html.RunPages;
+import dev.pagetwin.checker.model.html.Throughput;
+import dev.pagetwin.checker.model.report.HuntReport;
+import dev.pagetwin.checker.model.report.Locations;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.twin.Compare;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pagetwin hunt}. */
+@CommandLine.Command(
+        name = "hunt",
+        hidden = true,
+        header = "Find seeded bugs by random search and shrink them.",
+        description = "Searches until a run violates the property that the bug is expected to violate.",
+        footer = {"", "Examples:", "  pagetwin hunt --all --seed 1", "  pagetwin hunt unuse-forgets-restore --out found"
+        })
+final class HuntCommand extends Command {
+    private static final Duration DEFAULT = Duration.ofSeconds(60);
+
+    @Parameters(
+            paramLabel = "BUG",
+            arity = "0..*",
+            completionCandidates = Names.OfBugs.class,
+            description = "Seeded bugs; see pagetwin list bugs.")
+    private List<String> names = new ArrayList<>();
+
+    @Option(names = "--all", description = "All seeded bugs.")
+    private boolean all;
+
+    @ArgGroup
+    private BudgetOptions budgetOptions = new BudgetOptions();
+
+    @Mixin
+    private SeedOptions seedOptions = new SeedOptions();
+
+    @Option(
+            names = "--compare",
+            paramLabel = "WHAT",
+            converter = Converters.What.class,
+            description = "state (all internal state) or results (only values visible to callers). Default: set per "
+                    + "bug.")
+    private @Nullable Compare compare;
+
+    @Option(names = "--out", paramLabel = "DIR", description = "Write each counterexample to this directory.")
+    private @Nullable Path out;
+
+    @Option(
+            names = "--bless",
+            description = "Update committed counterexamples that are missing or longer. Prose is kept if the steps "
+                    + "are unchanged.")
+    private boolean bless;
+
+    @Mixin
+    private Reports reports = new Reports();
+
+    private final Throughput throughput = new Throughput();
+    private final List<TestResult> tests = new ArrayList<>();
+    private long taken;
+
+    @Override
+    public Integer call() {
+        pollsStop();
+        reject("with hunt", "--baseline", "--bisect");
+        List<SeededBug> bugs = bugs();
+        return reports.run(
+                this, budgetOptions.budget(), seedOptions.seed(), null, out, context -> hunt(bugs, context.progress()));
+    }
+
+    private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
+        Bless blessing = bless ? new Bless(Counterexamples.directory(), bugs) : null;
+        List<HuntReport.Row> rows = new ArrayList<>();
+        throughput.at("all bugs", 0);
+        for (SeededBug bug : bugs) {
+            String which = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
+            HuntReport.Row row = row(bug, which, blessing, reporter);
+            if (row.caught().counterexample() == null && stop().requested()) {
+                break;
+            }
+            rows.add(row);
+        }
+        List<String> left = bugs.subList(rows.size(), bugs.size()).stream()
+                .map(SeededBug::id)
+                .toList();
+        HuntReport report = new HuntReport(seedOptions.seed(), rows, left);
+        left.forEach(id -> tests.add(TestResult.of(id, Verdict.INCONCLUSIVE, "interrupted")));
+        List<RunPage.Found> links = rows.stream()
+                .flatMap(row -> Failures.link(row.caught().counterexample()).stream())
+                .toList();
+        return new RunResult(
+                tests,
+                report.lines(),
+                report.sentence().replaceFirst("^\\w+: ", ""),
+                report.json(),
+                last -> RunPages.of(report, links, throughput).html(last));
+    }
+
+    private List<SeededBug> bugs() {
+        if (all == !names.isEmpty()) {
+            throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
+        }
+        if (all) {
+            return SeededBugs.ALL;
+        }
+        List<SeededBug> bugs = new ArrayList<>();
+        for (String name : names.stream().distinct().toList()) {
+            bugs.add(Names.bug("hunt", name));
+        }
+        return bugs;
+    }
+
+    private HuntReport.Row row(SeededBug bug, String which, @Nullable Bless blessing, Progress reporter) {
+        long begun = System.nanoTime();
+        Compare what = compare == null ? bug.compare() : compare;
+        Hunt.Detected caught = new Hunt(seedOptions.seed(), stop())
+                .bug(bug, what, budgetOptions.limit(DEFAULT), progress(which, begun, reporter));
+        long nanos = System.nanoTime() - begun;
+        taken += caught.steps();
+        throughput.at("all bugs", taken);
+        Counterexample cex = caught.counterexample();
+        List<String> files = new ArrayList<>();
+        if (cex != null) {
+            TestResult test = TestResult.of(
+                            bug.id(), Verdict.REPRODUCED, cex.divergence().summary())
+                    .withHtml(
+                            () -> CexPage.of(CexReportData.of(cex, RecordedRun.of(cex, bug.design()), caught.found())));
+            Path directory = out != null ? out : reports.html();
+            Path file = directory == null ? null : directory.resolve(bug.id() + Counterexamples.ENDING);
+            if (file != null && wrote(file, cex, reports.json())) {
+                files.add("written");
+                test = test.withCounterexample(file).withLocation(Locations.of(cex, file.toString()));
+            }
+            tests.add(test);
+        } else if (!stop().requested()) {
+            tests.add(TestResult.of(
+                    bug.id(),
+                    Verdict.INCONCLUSIVE,
+                    "not found in " + caught.steps() + " random steps in " + bug.preset()));
+        }
+        if (cex != null && blessing != null) {
+            boolean cut = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
+            files.add(cut ? "not blessed: interrupted" : blessed(blessing, bug, cex));
+        }
+        return new HuntReport.Row(caught, String.join("; ", files), nanos);
+    }
+
+    private String blessed(Bless blessing, SeededBug bug, Counterexample cex) {
+        String[] how = {"not written"};
+        root().wrote(() -> how[0] = blessing.bless(bug, cex));
+        return how[0];
+    }
+
+    private Progress progress(String which, long begun, Progress reporter) {
+        long nanos = budgetOptions.time(DEFAULT).toNanos();
+        return (what, steps, most) -> reporter.at(
+                String.format(Locale.ROOT, "%s, %,d steps", which, steps),
+                most == Long.MAX_VALUE ? System.nanoTime() - begun : steps,
+                most == Long.MAX_VALUE ? nanos : most);
+    }
+}

@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.model.search.Limit;
+import java.time.Duration;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** How long to search: a time or a number of steps. */
+public final class BudgetOptions {
+    @Option(
+            names = "--for",
+            paramLabel = "TIME",
+            converter = Converters.Time.class,
+            description = "Time budget, such as 30s or 2m.")
+    private @Nullable Duration time;
+
+    @Option(
+            names = "--steps",
+            paramLabel = "N",
+            converter = Converters.Steps.class,
+            description = "Step budget. The same steps and seed give the same result.")
+    private @Nullable Long steps;
+
+    /** The number of steps, or null for a timed search. */
+    public @Nullable Long steps() {
+        return steps;
+    }
+
+    /** The time limit, or the default. */
+    public Duration time(Duration otherwise) {
+        return time == null ? otherwise : time;
+    }
+
+    /** The search limit, starting now. */
+    public Limit limit(Duration otherwise) {
+        return steps == null ? Limit.ofTime(time(otherwise)) : Limit.ofSteps(steps);
+    }
+
+    public Budget budget() {
+        return new Budget(time, steps);
+    }
+}

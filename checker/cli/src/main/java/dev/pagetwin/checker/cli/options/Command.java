@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.cli.options;
+
+import com.google.gson.JsonElement;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.input.CexFiles;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** The base class of commands: output streams and global options. */
+public abstract class Command implements Callable<Integer> {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private CommandSpec spec() {
+        if (spec == null) {
+            throw new IllegalStateException("the command was not started by picocli");
+        }
+        return spec;
+    }
+
+    public Pagetwin root() {
+        return (Pagetwin) spec().root().userObject();
+    }
+
+    public CommandLine commandLine() {
+        return spec().commandLine();
+    }
+
+    /** Rejects any of these options that was given: it would be ignored in this mode, such as "without --resume". */
+    public void reject(String mode, String... options) {
+        for (String option : options) {
+            if (commandLine().getParseResult().hasMatchedOption(option)) {
+                throw new BadInput(option + ": has no effect " + mode);
+            }
+        }
+    }
+
+    /** Standard output, for results. */
+    public PrintWriter out() {
+        return spec().commandLine().getOut();
+    }
+
+    /** Standard error, for progress and errors. */
+    public PrintWriter err() {
+        return spec().commandLine().getErr();
+    }
+
+    public Colours paint() {
+        return Terminal.colours() ? Colours.COLOURS : Colours.PLAIN;
+    }
+
+    public void print(List<String> lines) {
+        lines.forEach(out()::println);
+    }
+
+    public void print(JsonElement json) {
+        out().println(Json.text(json));
+    }
+
+    /** Prints the verdict, unwrapped with --quiet. */
+    public void conclude(Verdict verdict, String sentence) {
+        List<String> lines = root().quiet() ? List.of(sentence) : Wrap.words("", sentence);
+        lines.forEach(line -> out().println(paint().verdict(verdict, line)));
+    }
+
+    /** Writes a counterexample. On error, prints it instead and reports the error at exit. */
+    public boolean wrote(Path file, Counterexample cex, boolean json) {
+        boolean written = root().wrote(() -> CexFiles.write(file, cex));
+        if (!written && !json) {
+            out().println(Counterexamples.print(cex));
+        }
+        return written;
+    }
+
+    /** Declares that this command polls {@link #stop}, so a signal yields partial results. */
+    public void pollsStop() {
+        root().interrupt().pollsStop();
+    }
+
+    /** The stop flag that a signal sets. */
+    public Stop stop() {
+        return root().interrupt();
+    }
+
+    public ProgressReporter progressReporter(String work) {
+        return ProgressReporter.of(root().progress(), work, err());
+    }
+
+    /** Whether the text report also lists tests that did not fail. */
+    protected boolean listsEveryTest() {
+        return false;
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.cluster.ClusterException;
+import dev.pagetwin.checker.common.cluster.ClusterOptions;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.search.cluster.ClusterProvider;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that select a local or a Spark search. */
+public final class EngineOptions {
+    private static final String LOCAL = "local";
+    private static final String SPARK = "spark";
+
+    @Option(
+            names = "--engine",
+            paramLabel = "NAME",
+            defaultValue = LOCAL,
+            description = "local (default) or spark, which is built separately.")
+    private String engine = LOCAL;
+
+    @Option(
+            names = "--master",
+            paramLabel = "URL",
+            description = "Spark master, such as spark://host:7077. Default: that of spark-submit, else local[2].")
+    private @Nullable String master;
+
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            converter = Converters.Count.class,
+            description = "Spark partitions. More than 64 may give another trace of the same length. Default: twice "
+                    + "the local threads, at most 64.")
+    private @Nullable Integer shards;
+
+    @Option(names = "--conf", paramLabel = "KEY=VALUE", description = "A Spark setting. Repeatable.")
+    private List<String> conf = new ArrayList<>();
+
+    /** Whether the search runs in this process. */
+    public boolean isLocal() {
+        return engine.equals(LOCAL);
+    }
+
+    /** The cluster for a random search, or null for a local one. */
+    public @Nullable SearchCluster connect(BudgetOptions budgetOptions) {
+        if (!isLocal() && budgetOptions.steps() == null) {
+            throw new BadInput(
+                    "--engine " + engine + ": found no --steps, expected a number of them: how far a time goes "
+                            + "depends on the machines");
+        }
+        return connect();
+    }
+
+    /** The cluster for independent jobs, or null for a local search. */
+    public @Nullable SearchCluster connect() {
+        return connect(null, null);
+    }
+
+    /** The cluster, or null for a local search. */
+    public @Nullable SearchCluster connect(@Nullable String checkpoint, @Nullable Duration every) {
+        if (isLocal()) {
+            checkLocal();
+            return null;
+        }
+        ClusterProvider found = engine.equals(SPARK) ? ClusterProvider.named(engine) : null;
+        if (found == null) {
+            throw new BadInput("--engine " + engine + ": "
+                    + (engine.equals(SPARK)
+                            ? "found a build without Spark, expected a checkout of pagetwin after: "
+                                    + "mvn -B -Pspark -DskipTests package"
+                            : "found an unknown engine, expected local or spark"));
+        }
+        Integer parts = shards;
+        try {
+            return found.connect(new ClusterOptions(master, parts == null ? 0 : parts, checkpoint, every, settings()));
+        } catch (ClusterException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void checkLocal() {
+        String given = master != null ? "--master" : shards != null ? "--shards" : conf.isEmpty() ? null : "--conf";
+        if (given != null) {
+            throw new BadInput(given + ": found --engine local, expected --engine spark");
+        }
+    }
+
+    private Map<String, String> settings() {
+        Map<String, String> settings = new LinkedHashMap<>();
+        for (String one : conf) {
+            int at = one.indexOf('=');
+            if (at < 1) {
+                throw new BadInput("--conf " + one + ": expected KEY=VALUE");
+            }
+            settings.put(one.substring(0, at), one.substring(at + 1));
+        }
+        return settings;
+    }
+}

@@ -1,0 +1,26 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The kernel cache option. */
+public final class KernelCacheOptions {
+    @Option(
+            names = "--cache",
+            paramLabel = "DIR",
+            description = "Cache of kernels and QEMU. Default: PAGETWIN_KERNEL_CACHE, else pagetwin/kernel in the "
+                    + "user's cache directory.")
+    private @Nullable Path directory;
+
+    public KernelCache cache() {
+        try {
+            return directory == null ? KernelCache.standard() : KernelCache.at(directory);
+        } catch (SetupException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+}

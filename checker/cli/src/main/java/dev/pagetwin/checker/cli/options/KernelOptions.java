@@ -1,0 +1,160 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.setup.BuiltKernel;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.vm.Setting;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options that select a kernel image. */
+public final class KernelOptions {
+    @Option(
+            names = "--kernel",
+            paramLabel = "IMAGE|VERSION",
+            description = "Test a kernel under QEMU: a stock version such as 6.12, or your own Image, build tree "
+                    + "or Debian package. Repeat it for a kernel of several packages.")
+    private List<String> kernel = new ArrayList<>();
+
+    @Option(
+            names = "--modules",
+            paramLabel = "DIR",
+            description = "Module directory or package of your --kernel, if it is not next to the image.")
+    private @Nullable Path modules;
+
+    @Option(names = "--append", paramLabel = "WORDS", description = "Further parameters for the kernel's command line.")
+    private String append = "";
+
+    @Option(
+            names = "--set",
+            paramLabel = "PATH=VALUE",
+            description =
+                    "Write a file below /sys, /proc/sys or /cgroup/programs, before swap devices are made. Repeatable.")
+    private List<String> settings = new ArrayList<>();
+
+    @Option(names = "--fail-fast", description = "End the search on a kernel at the first new failure.")
+    private boolean failFast;
+
+    @Option(
+            names = "--strategy",
+            paramLabel = "NAME",
+            completionCandidates = StrategyNames.class,
+            split = ",",
+            description = "Search a kernel only in this way: ${COMPLETION-CANDIDATES}. Repeatable.")
+    private List<String> strategies = new ArrayList<>();
+
+    @Mixin
+    private SetupOptions host = new SetupOptions();
+
+    public boolean failFast() {
+        return failFast;
+    }
+
+    /** All, unless the user has named some. */
+    public Set<Strategy.Name> strategies() {
+        Set<Strategy.Name> chosen = EnumSet.allOf(Strategy.Name.class);
+        List<String> names = chosen.stream().map(Strategy.Name::toString).toList();
+        for (String name : strategies) {
+            if (!names.contains(name)) {
+                throw new BadInput("--strategy: found " + name + ", expected one of " + String.join(", ", names));
+            }
+        }
+        chosen.removeIf(one -> !strategies.isEmpty() && !strategies.contains(one.toString()));
+        return chosen;
+    }
+
+    /** Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable. */
+    public Setup.Prepared prepare(KernelCache cache, Command command, Progress progress) {
+        if (!given()) {
+            throw new BadInput("found no --kernel, expected an image or a version");
+        }
+        if (modules != null && stock()) {
+            throw new BadInput("--modules: has no effect without --kernel PATH");
+        }
+        List<Setting> parsed = settings();
+        try {
+            Setup.Prepared prepared = setup(cache, command, progress).prepare(kernel, modules);
+            return new Setup.Prepared(
+                    prepared.image(), prepared.vm().withParameters(append).withSettings(parsed));
+        } catch (SetupException e) {
+            throw command.stop().requested()
+                    ? new Unsupported("INCONCLUSIVE: interrupted during setup")
+                    : new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    public Setup setup(KernelCache cache, Command command, Progress progress) {
+        Consumer<String> say = line -> {
+            command.err().println(line);
+            command.err().flush();
+        };
+        return host.setup(cache, say, progress, command.stop());
+    }
+
+    public Mirror mirror() {
+        return host.mirror();
+    }
+
+    String append() {
+        return append;
+    }
+
+    List<Setting> settings() {
+        return Setting.parse(settings);
+    }
+
+    /** Whether a version was given, and not a path. */
+    public boolean stock() {
+        return given() && !BuiltKernel.names(kernel);
+    }
+
+    /** These options as a shell takes them. */
+    public String words() {
+        return (words("--kernel", kernel)
+                        + word("--modules", modules)
+                        + word("--append", append)
+                        + words("--set", settings))
+                .strip();
+    }
+
+    private static String words(String option, List<String> values) {
+        return values.stream().map(value -> word(option, value)).collect(Collectors.joining());
+    }
+
+    static String word(String option, @Nullable Object value) {
+        String text = value == null ? "" : Output.oneLine(value.toString());
+        return text.isEmpty()
+                ? ""
+                : " " + option + " " + (text.matches("[\\w./=+-]+") ? text : "'" + text.replace("'", "'\\''") + "'");
+    }
+
+    public boolean given() {
+        return !kernel.isEmpty();
+    }
+
+    static final class StrategyNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Stream.of(Strategy.Name.values())
+                    .map(Strategy.Name::toString)
+                    .iterator();
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.run.LinuxTarget;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that only apply to a kernel built from {@code --linux}. */
+public final class LinuxOptions {
+    public static final String[] OPTIONS = {"--config", "--debug", "--fail-under", "--lcov", "--no-functional-change"};
+
+    @Option(names = "--config", paramLabel = "FILE", description = "A config fragment or a full config for --linux.")
+    private @Nullable Path config;
+
+    @Option(names = "--debug", description = "Build --linux with KASAN and lockdep.")
+    private boolean debug;
+
+    @Option(
+            names = "--fail-under",
+            paramLabel = "PERCENT",
+            description =
+                    "Exit 3 if fewer of the changed lines ran (default: 75, but 0 in run and review). 0 accepts any untested code.")
+    private int failUnder = 75;
+
+    @Option(names = "--lcov", paramLabel = "FILE", description = "Write the coverage of the changed lines as lcov.")
+    private @Nullable Path lcov;
+
+    @Option(names = "--no-functional-change", description = "With --linux: fail if the patch changes any behaviour.")
+    private boolean noFunctionalChange;
+
+    /** Sets {@code --fail-under} to 0. */
+    public void acceptAnyCoverage() {
+        failUnder = 0;
+    }
+
+    /** The message for kbuild's way to ask for clang, such as {@code LLVM=1}. */
+    public static String noLlvm(String found) {
+        return "found " + found + ", expected no LLVM: pagetwin builds kernels only with gcc and GNU binutils";
+    }
+
+    public LinuxTarget.Request request(Path tree, @Nullable Path patch, KernelOptions kernel, boolean verbose) {
+        if (!Files.isDirectory(tree)) {
+            throw new BadInput("--linux " + tree + ": found no directory, expected a Linux source tree");
+        }
+        String llvm = Subprocess.getenv("LLVM");
+        if (llvm != null && !llvm.isEmpty()) {
+            throw new BadInput("environment: " + noLlvm("LLVM=" + llvm));
+        }
+        if (failUnder < 0 || failUnder > 100) {
+            throw new BadInput("--fail-under: found " + failUnder + ", expected 0 to 100");
+        }
+        Output.checkFile("--lcov", lcov);
+        String words = KernelOptions.word("--linux", tree)
+                + KernelOptions.word("--patch", patch)
+                + KernelOptions.word("--config", config)
+                + (debug ? " --debug " : " ")
+                + kernel.words();
+        return new LinuxTarget.Request(
+                tree,
+                patch == null ? null : patch.toString(),
+                config,
+                debug,
+                kernel.append(),
+                kernel.settings(),
+                words.strip(),
+                failUnder,
+                lcov,
+                verbose,
+                kernel.failFast(),
+                noFunctionalChange);
+    }
+}

@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.review.BlockReservation;
+import dev.pagetwin.checker.model.review.Review;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Valid names, for shell completion and suggestions. */
+public final class Names {
+    private Names() {}
+
+    public static List<String> bugs() {
+        return SeededBugs.ALL.stream().map(SeededBug::id).toList();
+    }
+
+    /** The bug with this name, or bad input. */
+    public static SeededBug bug(String where, String name) {
+        SeededBug bug = SeededBugs.named(name);
+        if (bug == null) {
+            throw BadInput.unknown(where, name, "a seeded bug", bugs(), "list bugs");
+        }
+        return bug;
+    }
+
+    public static List<String> designs() {
+        return Designs.ALL.stream().map(Design::name).toList();
+    }
+
+    public static List<String> presets() {
+        return Presets.ALL.stream().map(Preset::name).toList();
+    }
+
+    public static List<String> seriesNames() {
+        return Stream.concat(Review.ALL.stream().map(Review::name), Stream.of(BlockReservation.NAME))
+                .toList();
+    }
+
+    /** For {@code completionCandidates}. */
+    public static final class OfBugs implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return bugs().iterator();
+        }
+    }
+
+    /** For {@code completionCandidates}. */
+    public static final class OfDesigns implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return designs().iterator();
+        }
+    }
+
+    /** For {@code completionCandidates}. */
+    public static final class OfPresets implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return presets().iterator();
+        }
+    }
+
+    /** For {@code completionCandidates}. */
+    public static final class OfSeries implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return seriesNames().iterator();
+        }
+    }
+}

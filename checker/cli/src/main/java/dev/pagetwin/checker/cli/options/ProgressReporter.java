@@ -1,0 +1,143 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.Progress;
+import java.io.PrintWriter;
+import me.tongfei.progressbar.ConsoleProgressBarConsumer;
+import me.tongfei.progressbar.ProgressBar;
+import me.tongfei.progressbar.ProgressBarBuilder;
+import me.tongfei.progressbar.ProgressBarStyle;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Shows progress on stderr. */
+public abstract class ProgressReporter implements Progress, AutoCloseable {
+    /** The values of --progress. */
+    public enum Style {
+        AUTO,
+        PLAIN,
+        BAR,
+        NONE
+    }
+
+    /** Reports the activity and {@code done} of {@code all} units; {@code all} is 0 if unknown. */
+    @Override
+    public abstract void at(String what, long done, long all);
+
+    @Override
+    public void close() {}
+
+    private static long percent(long done, long all) {
+        return all == 0 ? 0 : Math.min(100, 100 * done / all);
+    }
+
+    /** A reporter labelled {@code work}. */
+    public static ProgressReporter of(Style style, String work, PrintWriter err) {
+        return switch (style) {
+            case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, work, err);
+            case PLAIN -> new Plain(work, err);
+            case BAR -> new Bar(work);
+            case NONE -> new None();
+        };
+    }
+
+    private static final class None extends ProgressReporter {
+        @Override
+        public void at(String what, long done, long all) {}
+    }
+
+    /** Prints a line every few seconds, for logs. */
+    private static final class Plain extends ProgressReporter {
+        private static final long FIRST_MS = 1_000;
+        private static final long EVERY_MS = 4_000;
+
+        private final String work;
+        private final PrintWriter err;
+        private volatile @Nullable At at;
+        private @Nullable Thread clock;
+
+        private record At(String what, long done, long all) {}
+
+        Plain(String work, PrintWriter err) {
+            this.work = work;
+            this.err = err;
+        }
+
+        @Override
+        public void at(String what, long done, long all) {
+            at = new At(what, done, all);
+            if (clock == null) {
+                Thread thread = new Thread(this::report, "progress");
+                thread.setDaemon(true);
+                thread.start();
+                clock = thread;
+            }
+        }
+
+        private void report() {
+            long begun = System.nanoTime();
+            try {
+                for (long wait = FIRST_MS; ; wait = EVERY_MS) {
+                    Thread.sleep(wait);
+                    At now = at;
+                    if (now != null) {
+                        String far = now.all() == 0
+                                ? (System.nanoTime() - begun) / 1_000_000_000L + " s, "
+                                : percent(now.done(), now.all()) + "%, ";
+                        err.println(work + ": " + far + now.what());
+                        err.flush();
+                    }
+                }
+            } catch (InterruptedException e) {
+                // The work is done.
+                return;
+            }
+        }
+
+        @Override
+        public void close() {
+            if (clock != null) {
+                clock.interrupt();
+            }
+        }
+    }
+
+    private static final class Bar extends ProgressReporter {
+        private final String work;
+        private @Nullable ProgressBar bar;
+
+        Bar(String work) {
+            this.work = work;
+        }
+
+        @Override
+        public void at(String what, long done, long all) {
+            ProgressBar shown = bar;
+            if (shown == null) {
+                shown = begun();
+                bar = shown;
+            }
+            shown.maxHint(100);
+            shown.stepTo(percent(done, all));
+            shown.setExtraMessage(" " + what);
+        }
+
+        private ProgressBar begun() {
+            return new ProgressBarBuilder()
+                    .setTaskName(work)
+                    .setInitialMax(100)
+                    .setUnit("", 1)
+                    .setStyle(ProgressBarStyle.ASCII)
+                    .setUpdateIntervalMillis(250)
+                    .setConsumer(new ConsoleProgressBarConsumer(System.err))
+                    .clearDisplayOnFinish()
+                    .hideEta()
+                    .build();
+        }
+
+        @Override
+        public void close() {
+            if (bar != null) {
+                bar.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.JunitXml;
+import dev.pagetwin.checker.common.report.Ktap;
+import dev.pagetwin.checker.common.report.RunReport;
+import dev.pagetwin.checker.common.report.Sarif;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Baseline;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** The baseline, report and exit code options. Every run on a target goes through {@link #run}. */
+public final class Reports {
+    @Option(
+            names = "--baseline",
+            paramLabel = "FILE",
+            description = "Accept the failures listed in FILE. If it does not exist, record them there.")
+    private @Nullable Path baseline;
+
+    @Option(
+            names = "--bisect",
+            description = "Exit codes for git bisect run: 0 good, 1 bad, 125 cannot be tested, 128 stop.")
+    private boolean bisect;
+
+    @Option(names = "--json", description = "Print results as JSON.")
+    private boolean json;
+
+    @Option(names = "--ktap", paramLabel = "FILE", description = "Write results as KTAP.")
+    private @Nullable Path ktap;
+
+    @Option(names = "--junit-xml", paramLabel = "FILE", description = "Write results as JUnit XML.")
+    private @Nullable Path junit;
+
+    @Option(names = "--sarif", paramLabel = "FILE", description = "Write failures as SARIF 2.1.0.")
+    private @Nullable Path sarif;
+
+    @Option(names = "--html", paramLabel = "DIR", description = "Write an HTML report, starting at DIR/index.html.")
+    private @Nullable Path html;
+
+    public boolean json() {
+        return json;
+    }
+
+    public @Nullable Path html() {
+        return html;
+    }
+
+    /** Runs the work, reports its results and returns the exit code. {@code out} is null if it writes no files. */
+    public int run(
+            Command command,
+            Budget budget,
+            long seed,
+            @Nullable Integer threads,
+            @Nullable Path out,
+            Function<RunContext, RunResult> work) {
+        command.pollsStop();
+        checkWritable(out);
+        String name = command.commandLine().getCommandName();
+        Baseline known = baseline == null ? Baseline.NONE : Baseline.read(baseline);
+        if (bisect && known.recording()) {
+            throw new BadInput(
+                    "--baseline " + baseline + ": found no such file, expected one recorded before --bisect");
+        }
+        RunContext context;
+        RunResult result;
+        try (ProgressReporter progress = command.progressReporter(name)) {
+            context = new RunContext(
+                    budget,
+                    seed,
+                    threads,
+                    out == null ? Path.of("") : out,
+                    progress,
+                    command.stop(),
+                    known,
+                    command.root().unwritten()::add);
+            result = known.apply(work.apply(context));
+        } catch (BadInput | Unsupported e) {
+            if (!bisect) {
+                throw e;
+            }
+            String.valueOf(e.getMessage())
+                    .lines()
+                    .forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
+            return ExitCode.BISECT_SKIP;
+        }
+        RunReport report = new RunReport(name, context.stop().requested() ? result.interrupted() : result);
+        write(report, context);
+        record(command, result, context);
+        print(command, report);
+        int code = report.result().verdict().exitCode();
+        // git bisect would take exit code 2 for a bad commit.
+        boolean untested =
+                code == ExitCode.INCONCLUSIVE || !command.root().unwritten().isEmpty();
+        return bisect && untested ? ExitCode.BISECT_SKIP : code;
+    }
+
+    private void checkWritable(@Nullable Path out) {
+        if (out != null) {
+            Output.checkWritable(out);
+        }
+        if (html != null) {
+            Output.checkWritable(html);
+        }
+        Output.checkFile("--junit-xml", junit);
+        Output.checkFile("--ktap", ktap);
+        Output.checkFile("--sarif", sarif);
+        Path file = baseline;
+        if (file != null && !Files.isRegularFile(file)) {
+            Output.checkFile("--baseline", file);
+        }
+    }
+
+    private void write(RunReport report, RunContext context) {
+        String suite = "pagetwin " + report.command();
+        List<TestResult> tests = report.result().tests();
+        write(junit, () -> JunitXml.of(suite, tests), context);
+        write(ktap, () -> Ktap.of(tests), context);
+        write(sarif, () -> Json.text(Sarif.of(suite, tests)) + "\n", context);
+        if (html != null) {
+            report.writeHtml(html, context);
+        }
+    }
+
+    private static void write(@Nullable Path file, Supplier<String> text, RunContext context) {
+        if (file != null) {
+            context.tryWrite(() -> Output.write(file, text.get()));
+        }
+    }
+
+    private void record(Command command, RunResult result, RunContext context) {
+        Path file = baseline;
+        if (file != null
+                && context.baseline().recording()
+                && !context.stop().requested()
+                && context.tryWrite(() -> Baseline.write(file, result))) {
+            command.err().println(file + ": new baseline written; every failure of this run counts as known");
+        }
+    }
+
+    private void print(Command command, RunReport report) {
+        if (json) {
+            command.print(report.json());
+            return;
+        }
+        if (command.listsEveryTest()) {
+            command.print(report.listing(command.paint(), command.root().quiet()));
+        } else if (!command.root().quiet()) {
+            command.print(report.summary(command.paint()));
+        }
+        Verdict verdict = report.result().verdict();
+        String last = Output.oneLine(report.result().lastLine());
+        if (report.result().worstFirst()) {
+            command.out().println(command.paint().verdict(verdict, last));
+        } else {
+            command.conclude(verdict, last);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.pagetwin.checker.cli.options;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
+import dev.pagetwin.checker.linux.setup.Setup;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import picocli.CommandLine.Option;
+
+/** Where Debian's packages are fetched from, and whether builds and guests are confined. */
+public final class SetupOptions {
+    @Option(
+            names = "--mirror",
+            paramLabel = "URL",
+            description = "Where to fetch from; security updates are at URL-security. "
+                    + "Default: the Debian mirror in apt's sources, else Debian's own.")
+    private @Nullable String mirror;
+
+    @Option(names = "--allow-expired", description = "Accept package lists that are correctly signed but expired.")
+    private boolean expired;
+
+    @Option(
+            names = "--no-sandbox",
+            description = "Run kbuild and QEMU without bubblewrap. A series can then run any command as you.")
+    private boolean unconfined;
+
+    public Mirror mirror() {
+        return new Mirror(mirror, Mirror.KEYRING, expired);
+    }
+
+    /** {@code say} gets a line for each item that is fetched or built. */
+    public Setup setup(KernelCache cache, Consumer<String> say, Progress progress, Stop stop) {
+        Setup setup = new Setup(cache, mirror(), say, doing -> progress.at(doing, 0, 0), stop);
+        return unconfined ? setup.withoutSandbox() : setup;
+    }
+}

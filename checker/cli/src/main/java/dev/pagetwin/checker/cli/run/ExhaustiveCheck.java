@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.cli.run;
+
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.html.RunPages;
+import dev.pagetwin.checker.model.html.Throughput;
+import dev.pagetwin.checker.model.report.ExploreReport;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compares a design with the specification in every reachable state of some presets.
+ *
+ * @param wanted the seeded bug to look for, or null for any divergence
+ * @param depth the maximum number of steps
+ */
+public record ExhaustiveCheck(
+        Design design,
+        @Nullable SeededBug wanted,
+        List<String> presets,
+        boolean specOnly,
+        boolean symmetry,
+        int depth) {
+    /** Searches up to the first failure. {@code engine} describes the threads or the cluster for the report. */
+    public RunResult run(Explorer explorer, @Nullable Remote remote, String engine, RunContext context) {
+        Throughput throughput = new Throughput();
+        List<Question> questions = questions();
+        List<ExplorationResult> rows = new ArrayList<>();
+        for (Question question : questions) {
+            ExplorationResult row = remote == null
+                    ? explorer.explore(question, context.stop(), context.progress(), throughput)
+                    : explorer.explore(
+                            question, modelSource(question, remote), remote.cluster(), context.progress(), throughput);
+            rows.add(row);
+            if (row.failing() != null || context.stop().requested()) {
+                break;
+            }
+        }
+        ExplorationResult end = rows.get(rows.size() - 1);
+        Counterexample cex = counterexample(end, wanted);
+        boolean failed = end.failing() != null;
+        List<String> left = questions.stream()
+                .skip(failed ? questions.size() : rows.size())
+                .map(question -> question.preset().name())
+                .toList();
+        ExploreReport report = new ExploreReport(
+                subject() + ", " + engine,
+                SourceNotes.withCoverage(design, notes(questions), failed),
+                wanted == null,
+                rows,
+                cex,
+                cex == null ? null : cex.id() + Counterexamples.ENDING,
+                left,
+                SourceNotes.untested(design));
+        List<TestResult> tests = new ArrayList<>(report.tests());
+        if (cex != null) {
+            tests.add(Failures.found(cex, RecordedRun.of(cex, design), List.of(), context));
+        }
+        if (tests.stream()
+                .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))) {
+            tests.add(TestResult.of(
+                    "search", Verdict.INCONCLUSIVE, "an exhaustive search cannot continue past a known failure"));
+        }
+        return new RunResult(
+                tests,
+                report.lines(),
+                report.conclusion(),
+                report.json(),
+                last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
+    }
+
+    private List<Question> questions() {
+        List<String> names = presets;
+        if (names.isEmpty()) {
+            names = List.of(wanted == null ? "tiny" : wanted.preset());
+        }
+        List<Question> questions = new ArrayList<>();
+        for (Preset preset : PresetSelection.of(names)) {
+            Preset fitting = PairModelSource.fitting(preset, design);
+            Question all =
+                    Question.all(fitting, specOnly ? null : design, symmetric()).within(depth);
+            // What only results show is preceded by a state that differs, and nothing is looked at beyond that.
+            boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
+            questions.add(wanted == null || stops ? all : all.onlyMatching(wanted::shownBy));
+        }
+        if (!specOnly) {
+            Explorer.checkSaves(design, questions.get(0).preset());
+        }
+        return questions;
+    }
+
+    /** A serializable description of the search, for cluster workers. */
+    private PairModelSource modelSource(Question question, Remote remote) {
+        DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
+        String only = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
+        return new PairModelSource(
+                question.preset().name(), specOnly ? null : name, name, question.symmetry(), question.depth(), only);
+    }
+
+    private boolean symmetric() {
+        return symmetry && (specOnly || design.savesTagsBySlot());
+    }
+
+    private String subject() {
+        String what = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
+        return (specOnly ? "the specification alone" : what) + ", symmetry " + (symmetric() ? "on" : "off");
+    }
+
+    private List<String> notes(List<Question> questions) {
+        if (symmetry && !symmetric()) {
+            return List.of("symmetry is off: the design keeps more than the saved tags of each swap slot");
+        }
+        String without = questions.stream()
+                .filter(question -> symmetric() && !question.symmetry())
+                .map(question -> question.preset().name())
+                .collect(Collectors.joining(", "));
+        return without.isEmpty()
+                ? List.of()
+                : List.of("symmetry is off where contpte or dynamic tag storage is used: " + without);
+    }
+
+    private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
+        List<Op> failing = last.failing();
+        Design design = last.question().design();
+        if (failing == null || design == null) {
+            return null;
+        }
+        return Hunt.shortest(design, wanted, last.question().preset(), failing);
+    }
+}

@@ -1,0 +1,120 @@
+package dev.pagetwin.checker.cli.run;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.engine.Search;
+import dev.pagetwin.checker.model.engine.SearchProgress;
+import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.checker.model.html.Throughput;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.search.pair.Exploration;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Proof;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Preset;
+import java.io.IOException;
+import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs exhaustive searches. */
+public record Explorer(Options options) {
+    /** A design whose state cannot be saved cannot be explored. */
+    static void checkSaves(Design design, Preset preset) {
+        boolean saves;
+        try {
+            saves = design.boot(preset.bounds()).canSnapshot();
+        } catch (RuntimeException | LinkageError e) {
+            Unsupported.rethrow(e);
+            throw new BadInput("design " + design.name() + ": does not boot in " + preset.name() + ", " + e);
+        }
+        if (!saves) {
+            throw new BadInput("design " + design.name() + ": cannot save its state, expected canSave, save and load; "
+                    + "pagetwin check can search at random");
+        }
+    }
+
+    /** Searches on a cluster. {@code modelSource} must describe the same model as {@code question}. */
+    ExplorationResult explore(
+            Question question,
+            PairModelSource modelSource,
+            SearchCluster cluster,
+            Progress reporter,
+            Throughput throughput) {
+        return explore(question, Options.defaults(), reporter, throughput, (model, watched) -> {
+            String remote = modelSource.model().name();
+            if (!remote.equals(model.name())) {
+                throw new IllegalStateException("the workers would search " + remote + ", not " + model.name());
+            }
+            return cluster.explore(modelSource, watched.observer());
+        });
+    }
+
+    /** Searches on threads. */
+    ExplorationResult explore(Question question, Stop stop, Progress reporter, Throughput throughput) {
+        Options local = options.withStop(stop);
+        return explore(question, local, reporter, throughput, (model, watched) -> new Search(model, watched).run());
+    }
+
+    private static ExplorationResult explore(
+            Question question,
+            Options options,
+            Progress reporter,
+            Throughput throughput,
+            Exploration.Searcher searcher) {
+        String name = question.preset().name();
+        throughput.at(name, 0);
+        Options watched = options.withObserver(progress -> {
+            throughput.at(name, progress.distinct());
+            show(name, progress, reporter);
+        });
+        try {
+            return Exploration.of(question, watched, searcher);
+        } catch (IllegalArgumentException e) {
+            throw new BadInput("--preset " + name + ": " + e.getMessage());
+        } catch (IOException e) {
+            throw new BadInput("--preset " + name + ": cannot continue, " + Output.reason(e));
+        }
+    }
+
+    /** Reports the progress of a search. */
+    public static void show(String name, SearchProgress p, Progress reporter) {
+        String left = p.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", p.left());
+        String what = String.format(
+                Locale.ROOT,
+                "%s, depth %d, %,d states, %,.0f/s%s",
+                name,
+                p.depth(),
+                p.distinct(),
+                p.statesPerSecond(),
+                left);
+        reporter.at(what, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
+    }
+
+    /** The shortest counterexample with the same failure, or null if a limit ended the search. */
+    @Nullable
+    Counterexample shortest(CexFile file, Design design, RunContext context) {
+        Counterexample cex = file.counterexample();
+        if (cex.compare() != Compare.STATE) {
+            throw new BadInput(file.name() + ": found compare " + Output.lower(cex.compare())
+                    + ", expected state: --exhaustive compares states");
+        }
+        Proof proof = new Proof(cex, design);
+        Question question = proof.question(!(design instanceof UserDesign));
+        checkSaves(design, question.preset());
+        ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
+        return answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED
+                ? proof.proven(answer)
+                : null;
+    }
+}

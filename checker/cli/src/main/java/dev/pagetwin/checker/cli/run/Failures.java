@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.cli.run;
+
+import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.html.CexPage;
+import dev.pagetwin.checker.model.html.CexReportData;
+import dev.pagetwin.checker.model.input.CexFiles;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.Locations;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.twin.Divergence;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Turns step-level divergences and counterexamples into test results. */
+public final class Failures {
+    private Failures() {}
+
+    /** Identifies a kind of failure, whichever step, page or swap slot shows it. */
+    static String signature(Divergence divergence) {
+        String paths = divergence.differences().stream()
+                .map(difference -> difference.path().replaceAll("[0-9]+", "n"))
+                .distinct()
+                .collect(Collectors.joining(", "));
+        return paths
+                + (divergence.broken().isEmpty() ? "" : " (breaks " + String.join(", ", divergence.broken()) + ")");
+    }
+
+    /** A replayed file that the target failed. */
+    static TestResult replayed(CexFile file, Divergence divergence) {
+        Divergence clean = Texts.clean(divergence);
+        return TestResult.of(file.name(), Verdict.FAIL, clean.words())
+                .withSignature(file.counterexample().id() + ": " + divergence.words())
+                .withDetail(clean.tree().indent(4))
+                .withLocation(Locations.of(divergence, file.name()));
+    }
+
+    /** Writes a new counterexample. If that fails, its text goes into the result instead. */
+    static TestResult found(Counterexample cex, RecordedRun run, List<String> notes, RunContext context) {
+        Path file = context.out().resolve(cex.id() + Counterexamples.ENDING);
+        String detail =
+                "\n" + String.join("\n", CexText.lines(cex, run, Colours.PLAIN)) + "\n\n" + String.join("\n", notes);
+        TestResult test = TestResult.of(cex.id(), Verdict.FAIL, cex.divergence().summary())
+                .withSignature(signature(cex.divergence()))
+                .withHtml(() -> CexPage.of(CexReportData.of(cex, run)));
+        return context.tryWrite(() -> CexFiles.write(file, cex))
+                ? test.withDetail(detail).withCounterexample(file).withLocation(Locations.of(cex, file.toString()))
+                : test.withDetail(detail + "\n" + Counterexamples.print(cex));
+    }
+
+    /** For a target that cannot be run again here: the specification's states and the recorded divergence. */
+    public static RecordedRun recorded(Counterexample cex) {
+        return new RecordedRun(RecordedRun.of(cex, Designs.reference()).frames(), cex.divergence());
+    }
+
+    /** The link to a counterexample's HTML report, if there is a counterexample. */
+    public static List<RunPage.Found> link(@Nullable Counterexample cex) {
+        return cex == null ? List.of() : List.of(CexPage.link(cex));
+    }
+
+    /** One INCONCLUSIVE result if there are any reasons. */
+    static List<TestResult> gaps(String name, List<String> reasons) {
+        return reasons.isEmpty()
+                ? List.of()
+                : List.of(TestResult.of(name, Verdict.INCONCLUSIVE, String.join("; ", reasons)));
+    }
+}

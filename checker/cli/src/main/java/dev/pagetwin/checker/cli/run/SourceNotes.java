@@ -1,0 +1,33 @@
+package dev.pagetwin.checker.cli.run;
+
+import dev.pagetwin.checker.csource.SourceDesign;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Additions to the report when the design is compiled C. */
+final class SourceNotes {
+    private SourceNotes() {}
+
+    /** The C code involved in a failure, and the result without the patch. */
+    static List<String> description(Design compiled, Counterexample cex) {
+        List<Op> ops = cex.steps().stream().map(Counterexample.Step::op).toList();
+        return compiled instanceof SourceDesign files ? files.description(cex.bounds(), ops) : List.of();
+    }
+
+    /** The notes, followed by the functions of --source never called, unless a failure cut the run short. */
+    static List<String> withCoverage(Design compiled, List<String> notes, boolean failed) {
+        List<String> all = new ArrayList<>(notes);
+        if (!failed && compiled instanceof SourceDesign files) {
+            all.addAll(files.coverageNotes());
+        }
+        return all;
+    }
+
+    /** Why the patch to --source is not fully tested; empty if it is, or if there is none. */
+    static List<String> untested(Design compiled) {
+        return compiled instanceof SourceDesign files ? files.untested() : List.of();
+    }
+}

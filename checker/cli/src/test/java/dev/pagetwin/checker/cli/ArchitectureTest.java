@@ -1,0 +1,177 @@
+package dev.pagetwin.checker.cli;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The dependencies between packages. Maven enforces those between modules. */
+class ArchitectureTest {
+    private static final Path CHECKER = Path.of(System.getProperty("pagetwin.root"), "checker");
+    private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
+    private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.Abstraction";
+
+    /**
+     * A root package holds what all below it use (Geometry), and beside it the façade, which uses all below it. So that
+     * this is no cycle, each façade counts as a slice of its own.
+     */
+    private static final Set<String> FACADES = Set.of("dev.pagetwin.impl.Kernel", KERNEL_VIEW);
+
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("-tests.jar"))
+            .importPackages("dev.pagetwin");
+
+    @Test
+    void theThreeModulesAreAllRead() {
+        for (String module : new String[] {"spec", "impl", "checker"}) {
+            assertThat(CLASSES).as(module).anyMatch(c -> c.getPackageName().startsWith("dev.pagetwin." + module));
+        }
+    }
+
+    /** The checker's sources, tests included, relative to its directory. Unlike classes they cover every profile. */
+    private static List<Path> checkerSources() throws IOException {
+        List<Path> sources = new ArrayList<>();
+        for (String module : List.of("common", "model", "jqwik", "csource", "linux", "cli", "spark", "bench")) {
+            try (Stream<Path> files = Files.walk(CHECKER.resolve(module).resolve("src"))) {
+                files.map(CHECKER::relativize)
+                        .filter(file -> file.toString().matches(".*/java/dev/.*/[A-Z]\\w*\\.java"))
+                        .forEach(sources::add);
+            }
+        }
+        return sources;
+    }
+
+    @Test
+    void eachModuleHasOnePackageRootWithItsName() throws IOException {
+        assertThat(checkerSources())
+                .isNotEmpty()
+                .allSatisfy(file -> assertThat(file.toString())
+                        .contains("/dev/pagetwin/checker/" + file.getName(0) + "/")
+                        .doesNotContain("/target/", "/build/"));
+    }
+
+    @Test
+    void noTwoClassesOfTheCheckerShareAName() throws IOException {
+        assertThat(checkerSources()).extracting(Path::getFileName).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void specDependsOnNothingButJava() {
+        classes()
+                .that()
+                .resideInAPackage("dev.pagetwin.spec..")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage("dev.pagetwin.spec..", "java..", "org.checkerframework..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void implDependsOnlyOnIdsAndPrimitiveCollections() {
+        classes()
+                .that()
+                .resideInAPackage("dev.pagetwin.impl..")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.pagetwin.impl..",
+                        "dev.pagetwin.spec.id",
+                        "org.eclipse.collections..",
+                        "org.checkerframework..",
+                        "java..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void packagesAreFreeOfCycles() {
+        slices().assignedFrom(new PackagesAndFacades())
+                .should()
+                .beFreeOfCycles()
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheAbstractionReadsTheStateOfTheImplementation() {
+        noClasses()
+                .that(resideInAPackage("dev.pagetwin.checker..").and(DescribedPredicate.not(within(ABSTRACTION))))
+                .should()
+                .dependOnClassesThat(within(KERNEL_VIEW))
+                .check(CLASSES);
+    }
+
+    @Test
+    void theEngineKnowsNothingOfPages() {
+        classes()
+                .that()
+                .resideInAPackage("dev.pagetwin.checker.model.engine..")
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.pagetwin.checker.model.engine..",
+                        "dev.pagetwin.checker.common.stop",
+                        "java..",
+                        "org.checkerframework..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void theTwinKnowsNothingAboveIt() {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.pagetwin.checker.model.twin..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "dev.pagetwin.checker.cli..",
+                        "dev.pagetwin.checker.model.search..",
+                        "dev.pagetwin.checker.model.shrink..",
+                        "dev.pagetwin.checker.model.cex..",
+                        "dev.pagetwin.checker.model.report..")
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    /** The class of that name, and the classes nested in it. */
+    private static DescribedPredicate<JavaClass> within(String className) {
+        return belongTo(
+                DescribedPredicate.describe(className, c -> name(className).test(c)));
+    }
+
+    private static final class PackagesAndFacades implements SliceAssignment {
+        @Override
+        public SliceIdentifier getIdentifierOf(JavaClass c) {
+            String outermost = c.getName().replaceFirst("\\$.*", "");
+            if (FACADES.contains(outermost)) {
+                return SliceIdentifier.of(outermost);
+            }
+            return c.getPackageName().startsWith("dev.pagetwin.")
+                    ? SliceIdentifier.of(c.getPackageName())
+                    : SliceIdentifier.ignore();
+        }
+
+        @Override
+        public String getDescription() {
+            return "packages, each façade apart,";
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.text.Wrap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Help, bad input, interrupts and unwritable files of the maintainers' commands. */
+class MaintainerCommandsTest {
+    private static final String BUG = "adi-save-does-nothing";
+
+    @TempDir
+    private Path directory;
+
+    private Object[] words(String line) {
+        return Stream.of(line.split(" "))
+                .map(word -> word.replace("BUG", BUG).replace("TEMP", directory.toString()))
+                .toArray();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hunt", "inject"})
+    void isHiddenButHasHelp(String command) {
+        assertThat(Ran.of("help").out()).contains("  check ").doesNotContain("  " + command + " ");
+        String help = Ran.of(command, "--help").out();
+        assertThat(help).contains("Example", "  pagetwin " + command, "Exit codes:");
+        assertThat(help.lines()).allMatch(line -> line.length() <= Wrap.WIDTH);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+                    hunt | hunt: expected the names of bugs, or --all
+                    hunt --all BUG | hunt: expected the names of bugs, or --all
+                    hunt nope | hunt: found 'nope', expected a seeded bug
+                    hunt --all --compare x | 'x' is not one of state, results; see pagetwin hunt --help
+                    hunt BUG --out /dev/null/out | /dev/null is not a directory
+                    """)
+    void badInputGetsOneLine(String line, String message) {
+        Ran ran = Ran.of(words(line));
+        assertThat(ran.err()).hasLineCount(1).contains(message);
+        assertThat(ran.out()).isEmpty();
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    @Test
+    void outputFitsATerminal() {
+        assertThat(Ran.of("hunt", BUG, "--steps", 50_000).out().lines())
+                .isNotEmpty()
+                .allMatch(text -> text.length() <= Wrap.WIDTH);
+    }
+
+    @Test
+    void huntRepeatsWithTheSameSeed() throws IOException {
+        Object[] args = words("hunt BUG free-keeps-flag --seed 3 --steps 50000 --json --out TEMP");
+        Ran first = Ran.of(args);
+        assertThat(first.code()).isEqualTo(ExitCode.PASS);
+        String file = Files.readString(directory.resolve(BUG + ".cex"));
+        assertThat(untimed(Ran.of(args))).isEqualTo(untimed(first));
+        assertThat(directory.resolve(BUG + ".cex")).hasContent(file);
+    }
+
+    private static JsonObject untimed(Ran ran) {
+        JsonObject json = JsonParser.parseString(ran.out()).getAsJsonObject();
+        json.remove("timing");
+        return json;
+    }
+
+    @Test
+    void huntThatFindsNothingIsInconclusive() {
+        Ran ran = Ran.of("hunt", "unuse-forgets-restore", "--steps", 3, "--quiet");
+        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.out()).isEqualTo("INCONCLUSIVE: 0 of 1 bug found" + System.lineSeparator());
+    }
+
+    @Test
+    void anInterruptedHuntReportsPartialResults() {
+        Ran ran = Ran.interrupted("hunt", BUG, "--seed", "1");
+        assertThat(ran.code()).isEqualTo(ExitCode.INCONCLUSIVE);
+        assertThat(ran.out()).endsWith("INCONCLUSIVE: 0 of 1 bug found, interrupted before 1 bug\n");
+    }
+
+    /** A directory that is not empty stands where the file should be, which only shows when it is written. */
+    private Path blocked(String name) throws IOException {
+        Files.createDirectories(directory.resolve(name).resolve("in-the-way"));
+        return directory;
+    }
+
+    @Test
+    void aCounterexampleThatCannotBeWrittenIsPrinted() throws IOException {
+        Ran ran = Ran.of("hunt", BUG, "--seed", "1", "--steps", "50000", "--out", blocked(BUG + ".cex"));
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.out()).contains("cex 2 ", "PASS: 1 of 1 bug found");
+        assertThat(ran.err().lines()).singleElement().asString().contains(BUG + ".cex: cannot be written");
+        assertThat(temporaries()).isEmpty();
+    }
+
+    @Test
+    void theOtherOutputsAreWritten() throws IOException {
+        Path junit = directory.resolve("j.xml");
+        Ran ran = Ran.of(
+                "hunt", BUG, "--seed", "1", "--steps", "50000", "--html", blocked("index.html"), "--junit-xml", junit);
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(junit).content().contains("testsuite");
+        assertThat(ran.out()).contains("PASS: 1 of 1 bug found");
+        assertThat(ran.err().lines()).singleElement().asString().contains("index.html: cannot be written");
+        assertThat(temporaries()).isEmpty();
+    }
+
+    private List<String> temporaries() throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.map(Path::toString).filter(name -> name.endsWith(".tmp")).toList();
+        }
+    }
+}

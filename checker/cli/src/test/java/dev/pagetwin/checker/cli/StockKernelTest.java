@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.Setting;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Fetches stock 6.12 and runs fixed programs on it, which can lose only their own tags. */
+@Tag("qemu")
+class StockKernelTest {
+    private static final String PROGRAM =
+            "setup; mmap mte=yes; store data=1; stg tag=3; read; madvise.pageout; swapoff; read";
+
+    private final String directory = System.getProperty("pagetwin.kernel.cache", "");
+    private final KernelCache cache = directory.isEmpty() ? KernelCache.standard() : KernelCache.at(Path.of(directory));
+
+    private Ran run(int code, Object... arguments) {
+        Ran ran = Ran.of(Stream.concat(Stream.of(arguments), Stream.of("--cache", cache.root()))
+                .toArray());
+        assertThat(ran.code()).as(ran.toString()).isEqualTo(code);
+        return ran;
+    }
+
+    private Runner boot(String... settings) {
+        Setup setup = new Setup(cache, new Mirror(null, Mirror.KEYRING, false), line -> {}, doing -> {}, Stop.NEVER);
+        return new Runner(setup.prepare(List.of("6.12"), null).vm().withSettings(Setting.parse(List.of(settings))));
+    }
+
+    private static String read(Runner runner, String path) {
+        return runner.vm().read(path).text().strip();
+    }
+
+    @Test
+    void settingsComeAfterOursAndBeforeSwapAndHold() {
+        try (Runner runner = boot(
+                "/sys/block/zram0/comp_algorithm=zstd",
+                "/proc/sys/vm/mmap_min_addr=4096",
+                "/sys/kernel/mm/no-such-file=1",
+                "/proc/sys/vm/swappiness=much",
+                "/sys/kernel/debug/fault_around_bytes=8192")) {
+            assertThat(((VmConfig) runner.image()).refusedSettings(runner.vm()).values())
+                    .containsExactly("ENOENT", "EINVAL");
+            assertThat(runner.run(Program.parse("setup; tune knob=fault-around; mmap; store; madvise.pageout; load"))
+                            .judged())
+                    .isEqualTo(5);
+            assertThat(read(runner, "/sys/block/zram0/comp_algorithm")).contains("[zstd]");
+            assertThat(read(runner, "/proc/sys/vm/mmap_min_addr")).isEqualTo("4096");
+            assertThat(read(runner, "/sys/kernel/debug/fault_around_bytes")).isEqualTo("8192");
+        }
+    }
+
+    @Test
+    void codeThatRunsByDefaultIsNotTurnedOff() {
+        try (Runner runner = boot()) {
+            runner.run(Program.parse("setup; mmap; store data=1; ksm"));
+            assertThat(read(runner, "/sys/kernel/mm/ksm/pages_skipped")).matches("[1-9]\\d*");
+            assertThat(read(runner, "/proc/sys/kernel/randomize_va_space")).isEqualTo("2");
+            assertThat(read(runner, "/proc/1/maps")).containsPattern("-10{12} rw-p .*\\[stack]");
+            assertThat(read(runner, "/proc/sys/vm/overcommit_memory")).isEqualTo("0");
+            assertThat(read(runner, "/proc/sys/vm/compaction_proactiveness")).isEqualTo("20");
+            assertThat(read(runner, "/proc/sys/vm/compact_unevictable_allowed")).isEqualTo("1");
+        }
+    }
+
+    /** Reclaim outside the programs' cgroup would take such pages, and their slots would look like a leak. */
+    @Test
+    void betweenProgramsNoPageCanBeSwappedOut() {
+        try (Runner runner = boot()) {
+            runner.run(Program.parse(PROGRAM));
+            runner.vm().settle();
+            assertThat(read(runner, "/proc/vmstat").lines()).contains("nr_inactive_anon 0", "nr_active_anon 0");
+        }
+    }
+
+    @Test
+    void directIoHolesAndZramWritebackReachTheirDevices() {
+        try (Runner runner = boot()) {
+            Outcome outcome =
+                    runner.run(Program.parse("setup pages=3 file=disk swap=zram-backed; mmap map=shared; store data=1;"
+                            + " file.read io=direct; file.write data=2 io=direct; load; punch; load;"
+                            + " mmap va=1 mte=yes; stg va=1 tag=3; direct.read va=1 data=4; direct.write va=1;"
+                            + " madvise.pageout va=1; zram.writeback; read va=1"));
+            assertThat(outcome.failures()).isEmpty();
+            assertThat(outcome.judged()).isEqualTo(14);
+            assertThat(read(runner, "/sys/block/zram2/bd_stat")).matches("\\d+ +1 +[1-9]");
+        }
+    }
+
+    @Test
+    void aMemoryHogSwapsAndSurvives() {
+        try (Runner runner = boot()) {
+            Trace trace = runner.run(Program.parse("setup; memory-hog")).trace();
+            assertThat(Objects.requireNonNull(trace.completion(1)).seen().result())
+                    .isZero();
+            assertThat(read(runner, "/proc/vmstat")
+                            .lines()
+                            .filter(line -> line.matches("pgsteal_(anon|direct) [1-9]\\d+")))
+                    .hasSize(2);
+        }
+    }
+
+    /** The first call ends after the second unless it gets the CPU back. */
+    @Test
+    void aSecondPreemptionLetsTheFirstCallFinish() {
+        try (Runner runner = boot()) {
+            for (int resume : List.of(0, 20_000)) {
+                Trace trace = runner.run(Program.parse(
+                                "setup pages=128; mmap len=128; madvise.populate-write len=64 race=1 delay=20000;"
+                                        + " madvise.populate-write va=64 len=64 resume=" + resume))
+                        .trace();
+                assertThat(Objects.requireNonNull(trace.completion(2)).end()
+                                < Objects.requireNonNull(trace.completion(3)).end())
+                        .isEqualTo(resume > 0);
+            }
+        }
+    }
+
+    /** Otherwise a correct kernel loses the data. Some of QEMU's CPU models get this wrong. */
+    @Test
+    void aStoreAfterALoadMakesThePteDirty() {
+        long readOnly = 1 << 7;
+        try (Runner runner = boot()) {
+            Trace trace = runner.run(Program.parse("setup; mmap map=shared; load; store data=1"))
+                    .trace();
+            assertThat(Stream.of(2, 3).map(call -> Objects.requireNonNull(trace.pageTables(call))[0] & readOnly))
+                    .containsExactly(readOnly, 0L);
+        }
+    }
+
+    /** Each needs its own code in the executor, which would otherwise fail unnoticed, as a SKIP. */
+    @Test
+    void theRarerSettingsAndCallsWork(@TempDir Path temp) throws IOException {
+        Program program = Program.parse(
+                "setup pages=2 below=1 tagged=yes origin=44 sealed=yes; mmap len=2 map=shared mte=yes;"
+                        + "store len=2 data=1; stg tag=3; migrate node=1; numa.scan; mprotect prot=ro; read len=2; file.udmabuf off=1");
+        Finding finding = new Finding(program, new Failure(Failure.Kind.LOST_TAGS, "", 7, "none", "", null, 0));
+        Path file = Files.writeString(temp.resolve("rare.cex"), new KernelCex("6.12", 4096, "none", finding).print());
+        assertThat(run(ExitCode.PASS, "replay", file, "--kernel=6.12").out())
+                .contains("PASS: no new failure in 1 counterexample\n");
+    }
+
+    @Test
+    void anInjectedBugIsDetectedAndShrunk(@TempDir Path temp) throws IOException {
+        Finding finding = new Finding(
+                Program.parse(PROGRAM), new Failure(Failure.Kind.LOST_TAGS, "", 7, "at swapoff", "", null, 0));
+        Path file =
+                Files.writeString(temp.resolve("swapoff.cex"), new KernelCex("6.12", 4096, "none", finding).print());
+        assertThat(run(ExitCode.PASS, "replay", file, "unuse-forgets-restore", "--kernel=6.12")
+                        .out())
+                .contains("PASS: no new failure in 2 counterexamples\n");
+
+        Path image = temp.resolve("Image");
+        run(ExitCode.PASS, "inject", "--kernel=6.12", "--out", image);
+        Path modules = cache.kernel("6.12").modules();
+        assertThat(run(ExitCode.FAIL, "replay", file, "unuse-forgets-restore", "--kernel", image, "--modules", modules)
+                        .out())
+                .contains(
+                        "lost tags at call 7", "forgets-restore.cex:\n  FAIL", "FAIL: found 1 new failure: lost tags");
+
+        run(ExitCode.PASS, "shrink", file, "--kernel", image, "--modules", modules);
+        assertThat(KernelCex.parse("shrunk", Files.readString(file))
+                        .finding()
+                        .program()
+                        .calls())
+                .hasSizeLessThan(7);
+    }
+
+    @Test
+    void aLitmusTestThatInjectsFailuresIsSkippedWithAdvice(@TempDir Path out) throws IOException {
+        Path test = Files.writeString(out.resolve("t.litmus"), "mmap\nstore fail-nth=*\n");
+        assertThat(run(ExitCode.INCONCLUSIVE, "run", "--kernel=6.12", test).words())
+                .contains("pagetwin's probe: munmap", "--linux can inject them");
+    }
+}

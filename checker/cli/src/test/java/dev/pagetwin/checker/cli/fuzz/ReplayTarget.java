@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.cli.fuzz;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Replaying and shrinking whatever the parser reads, as the commands do it. */
+final class ReplayTarget implements FuzzTarget {
+    /** What is harmless in a command, with seconds to spare, would keep a fuzzer from its next input. */
+    private static final long MAX = 2_000_000;
+
+    private static final int MAX_SHRUNK = 3;
+
+    private final Replay replay = new Replay(Twin::run);
+
+    @Override
+    public String name() {
+        return "replay";
+    }
+
+    @Override
+    public int longest() {
+        return 4096;
+    }
+
+    @Override
+    public List<byte[]> seeds() throws IOException {
+        return Stage.seeds();
+    }
+
+    @Override
+    public boolean take(byte[] input) {
+        byte[] repaired = InputRepair.of(input);
+        Counterexample cex = CexTarget.parsed(repaired);
+        Design design = cex == null ? null : Stage.design(cex);
+        if (design == null || ReplayCost.replay(cex) > MAX) {
+            return false;
+        }
+        CexFile file = new CexFile("some/file.cex", new String(repaired, StandardCharsets.UTF_8), cex);
+        replay.findings(file, design, Designs.reference()).forEach(OneLine::check);
+        Divergence found =
+                Twin.run(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
+        if (cex.steps().size() <= MAX_SHRUNK
+                && FailureIdentity.of(cex.divergence()).keeps(found)) {
+            Counterexample shrunk = Hunt.shrunk(cex, design, Stop.NEVER);
+            if (shrunk.steps().size() > cex.steps().size()) {
+                throw new AssertionError("longer than before:\n" + Counterexamples.print(shrunk));
+            }
+        }
+        return true;
+    }
+}

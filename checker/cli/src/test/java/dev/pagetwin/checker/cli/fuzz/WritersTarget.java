@@ -1,0 +1,80 @@
+package dev.pagetwin.checker.cli.fuzz;
+
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.html.Templates;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.JunitXml;
+import dev.pagetwin.checker.common.report.Sarif;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.html.Svg;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Fuzzes every output format with arbitrary text, including invalid Unicode. */
+public final class WritersTarget implements FuzzTarget {
+    @Override
+    public String name() {
+        return "writers";
+    }
+
+    @Override
+    public int longest() {
+        return 512;
+    }
+
+    @Override
+    public List<byte[]> seeds() {
+        return Stream.of(
+                        "</script><!--<script>",
+                        "\"'&lt;]]>\\\n\u0000\uffff",
+                        "../../x y%2f",
+                        "{{title}}{{{title}}}{{>part}}")
+                .map(text -> text.getBytes(StandardCharsets.UTF_8))
+                .toList();
+    }
+
+    @Override
+    public boolean take(byte[] input) {
+        String text = text(input);
+        int half = text.length() / 2;
+        String one = text.substring(0, half);
+        String other = text.substring(half);
+        String file = one.replace('\0', '0');
+        List<TestResult> tests = new ArrayList<>();
+        for (Verdict verdict : Verdict.values()) {
+            tests.add(TestResult.of(other, verdict, text).withDetail(text));
+        }
+        tests.add(
+                TestResult.of(one, Verdict.FAIL, other).withLocation(new TestResult.Location(file, 1, one, List.of())));
+        WellFormed.xml(JunitXml.of(one, tests));
+        WellFormed.json(Json.text(Sarif.of("pagetwin replay", tests)));
+        WellFormed.json(Templates.data(Json.strings(List.of(one, other))));
+        WellFormed.xml(new Svg(10, 10, one)
+                .rect("node", 1, 1, 2, 2, text)
+                .text("", 1, 1, "start", other)
+                .done());
+        JsonObject document = new JsonObject();
+        document.addProperty(one, other);
+        RunPage.Section section = new RunPage.Section(
+                one, other, new Svg(9, 9, text).done(), List.of(text, ">" + one), List.of(List.of(other, text)));
+        WellFormed.page(new RunPage(one, text, List.of(other), List.of(), List.of(section), document).html(), null);
+        Wrap.words(one.length() < 20 ? one : "", text);
+        return true;
+    }
+
+    /** Decodes bytes, mapping invalid ones to unpaired surrogates. */
+    private static String text(byte[] input) {
+        StringBuilder text = new StringBuilder(new String(input, StandardCharsets.UTF_8));
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) == '\ufffd') {
+                text.setCharAt(i, (char) (0xd800 + (i * 37 & 0x7ff)));
+            }
+        }
+        return text.toString();
+    }
+}

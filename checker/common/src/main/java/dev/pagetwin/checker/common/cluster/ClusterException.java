@@ -1,0 +1,13 @@
+package dev.pagetwin.checker.common.cluster;
+
+import java.io.IOException;
+
+/** The cluster cannot be used as configured. The message is one line. */
+public final class ClusterException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates the exception with a one-line reason. */
+    public ClusterException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,2 @@
+/** The interface to a compute cluster. */
+package dev.pagetwin.checker.common.cluster;

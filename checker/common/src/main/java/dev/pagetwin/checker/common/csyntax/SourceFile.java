@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.common.csyntax;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** A parsed C or assembly file. */
+public record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
+    private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
+
+    public static SourceFile of(String path, String text) {
+        boolean assembly = path.endsWith(".S") || ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
+        List<Token> tokens = Token.scan(text, assembly);
+        List<Unit> units = UnitParser.parse(tokens, assembly);
+        return new SourceFile(path, tokens, units, functions(path, units));
+    }
+
+    private static List<SourceFunction> functions(String path, List<Unit> units) {
+        List<SourceFunction> functions = new ArrayList<>();
+        int start = -1;
+        for (int i = 0; i < units.size(); i++) {
+            Unit unit = units.get(i);
+            String word = unit.words().get(0);
+            if (unit.is(Unit.Kind.SIGNATURE) || word.startsWith("SYM_FUNC_START")) {
+                start = i;
+            } else if (start >= 0 && (unit.is(Unit.Kind.CLOSE) && unit.depth() == 1 || word.equals("SYM_FUNC_END"))) {
+                functions.add(new SourceFunction(path, name(units.get(start)), units.subList(start, i + 1)));
+                start = -1;
+            }
+        }
+        return functions;
+    }
+
+    /** Assembly functions and system calls have their name in a macro's argument. */
+    private static String name(Unit signature) {
+        List<String> words = signature.words();
+        String argument = words.get(Math.min(words.indexOf("(") + 1, words.size() - 1));
+        if (signature.name().contains("SYSCALL_DEFINE")) {
+            return "sys_" + argument;
+        }
+        return signature.is(Unit.Kind.SIGNATURE) ? signature.name() : argument;
+    }
+
+    /** A function's words, and those of this file's macros that it uses. Comments and layout do not change them. */
+    public List<String> withMacros(SourceFunction function) {
+        Map<String, List<Unit>> unused = units.stream()
+                .filter(unit ->
+                        unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#"))
+                .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
+        List<String> words = new ArrayList<>();
+        function.units().forEach(unit -> words.addAll(unit.words()));
+        for (int i = 0; i < words.size(); i++) {
+            List<Unit> definitions = unused.remove(words.get(i));
+            if (definitions != null) {
+                definitions.forEach(unit -> words.addAll(unit.words()));
+            }
+        }
+        return words;
+    }
+
+    public Optional<SourceFunction> functionAt(int line) {
+        return functions.stream()
+                .filter(function -> function.first() <= line && line <= function.last())
+                .findFirst();
+    }
+
+    public static boolean isSource(String path) {
+        return path.matches(".*\\.[chS]") && !path.contains(".lds.");
+    }
+
+    public List<String> words(int first, int last) {
+        return tokens.stream()
+                .dropWhile(token -> token.line() < first)
+                .takeWhile(token -> token.line() <= last)
+                .map(Token::text)
+                .toList();
+    }
+
+    public List<String> words() {
+        return words(1, Integer.MAX_VALUE);
+    }
+
+    /** The indexes of the units on these lines. */
+    public IntStream on(int first, int last) {
+        return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
+    }
+
+    public boolean structural(int first, int last) {
+        return on(first, last).allMatch(i -> units.get(i).structural());
+    }
+
+    /** The function around a unit, from its signature to its closing brace; empty outside functions. */
+    public List<Unit> function(int index) {
+        int start = index;
+        while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
+            start--;
+        }
+        for (int end = start; start >= 0 && end < units.size(); end++) {
+            if (units.get(end).is(Unit.Kind.CLOSE) && units.get(end).depth() == 1) {
+                return end < index ? List.of() : units.subList(start, end + 1);
+            }
+        }
+        return List.of();
+    }
+
+    /** The bodies of the static functions that the other version of the file does not mention, by name. */
+    public Map<String, List<String>> functionsMissingFrom(SourceFile other) {
+        Set<String> known = new HashSet<>(other.words());
+        Map<String, List<String>> bodies = new HashMap<>();
+        for (int i = 0; i < units.size(); i++) {
+            Unit unit = units.get(i);
+            if (unit.is(Unit.Kind.SIGNATURE) && unit.words().contains("static") && !known.contains(unit.name())) {
+                bodies.put(
+                        unit.name(),
+                        function(i).stream()
+                                .skip(1)
+                                .flatMap(part -> part.words().stream())
+                                .toList());
+            }
+        }
+        return bodies;
+    }
+}

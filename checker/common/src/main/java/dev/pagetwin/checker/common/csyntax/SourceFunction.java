@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.common.csyntax;
+
+import java.util.List;
+
+/** A function of C or assembly, from its signature to its end. */
+public record SourceFunction(String path, String name, List<Unit> units) {
+    public Unit signature() {
+        return units.get(0);
+    }
+
+    public int first() {
+        return signature().first();
+    }
+
+    public int last() {
+        return units.get(units.size() - 1).last();
+    }
+
+    public List<Unit> body() {
+        return units.subList(1, units.size());
+    }
+
+    public boolean mentions(String word) {
+        return body().stream().anyMatch(unit -> unit.words().contains(word));
+    }
+
+    /** Whether only its own file can call it. */
+    public boolean local() {
+        return path.endsWith(".c") && signature().words().contains("static");
+    }
+}

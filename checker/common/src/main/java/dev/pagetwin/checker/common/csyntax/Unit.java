@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.common.csyntax;
+
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A statement, declaration or directive, with all its lines.
+ *
+ * @param name what it defines; empty if nothing
+ * @param end the offset after its last character
+ * @param depth the number of blocks around it, counting those without braces; a brace is inside its block
+ */
+public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
+    private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
+
+    public enum Kind {
+        SIGNATURE,
+        STATEMENT,
+        /** The head of a branch or loop. */
+        CONTROL,
+        LABEL,
+        OPEN,
+        CLOSE,
+        /** A macro, variable, type or enumerator, which counts by its uses. */
+        DEFINITION,
+        /** {@code #if} and its relatives. */
+        CONDITIONAL,
+        /** A prototype, an include or the like. */
+        DECLARATION
+    }
+
+    static Unit of(Kind kind, String name, int depth, List<Token> tokens) {
+        return new Unit(
+                kind,
+                name,
+                tokens.get(0).line(),
+                tokens.get(tokens.size() - 1).line(),
+                tokens.get(tokens.size() - 1).end(),
+                depth,
+                tokens.stream().map(Token::text).toList());
+    }
+
+    public boolean overlaps(int from, int to) {
+        return from <= to && first <= to && from <= last;
+    }
+
+    public boolean jumps() {
+        return words.get(0).matches("return|goto|break|continue");
+    }
+
+    public Set<String> names() {
+        return names(words);
+    }
+
+    /** The names among some words. Of {@code a->b} that is only {@code .b}, which differs from a variable's name. */
+    public static Set<String> names(List<String> words) {
+        return IntStream.range(0, words.size())
+                .filter(i -> Token.isName(words.get(i)))
+                .filter(i -> i + 1 == words.size() || !words.get(i + 1).matches("\\.|->"))
+                .mapToObj(i -> (i > 0 && words.get(i - 1).matches("\\.|->") ? "." : "") + words.get(i))
+                .collect(Collectors.toSet());
+    }
+
+    /** A placeholder for a deleted statement, such as {@code (void)0;}. */
+    public boolean doesNothing() {
+        return kind == Kind.STATEMENT && String.join(" ", words).matches("(\\( void \\) (\\w+|\\( \\w+ \\)) )?;");
+    }
+
+    /** Whether it only gives structure to the code around it: a brace, a label, or a variable without a value. */
+    public boolean structural() {
+        return is(Kind.OPEN, Kind.CLOSE, Kind.LABEL, Kind.CONDITIONAL, Kind.DECLARATION)
+                || is(Kind.CONTROL) && words.size() == 1
+                || is(Kind.STATEMENT)
+                        && !jumps()
+                        && VARIABLE.matcher(String.join(" ", words)).matches();
+    }
+
+    public boolean is(Kind... kinds) {
+        return List.of(kinds).contains(kind);
+    }
+}

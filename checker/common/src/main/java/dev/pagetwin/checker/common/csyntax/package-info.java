@@ -1,0 +1,2 @@
+/** Parses C and assembly in the kernel's style, without preprocessing it. */
+package dev.pagetwin.checker.common.csyntax;

@@ -1,0 +1,89 @@
+package dev.pagetwin.checker.common.host;
+
+import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Atomic file replacement. */
+public final class AtomicFile {
+    private static final AtomicLong TEMPORARY = new AtomicLong();
+    private static final String ENDING = ".tmp";
+    private static final Pattern UNIQUE = Pattern.compile("([0-9]{1,18})-[0-9]+\\" + ENDING);
+
+    /** Temporary files in use, deleted on JVM shutdown. */
+    private static final Set<Path> UNFINISHED = ConcurrentHashMap.newKeySet();
+
+    static {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> UNFINISHED.forEach(AtomicFile::drop), "files end"));
+    }
+
+    private AtomicFile() {}
+
+    /** Writes a file through a temporary file and a rename, creating parent directories as needed. */
+    public static void write(Path file, byte[] bytes) throws IOException {
+        Path absolute = file.toAbsolutePath();
+        Path directory = absolute.getParent();
+        if (directory == null) {
+            throw new IOException(file + " is not a file's name");
+        }
+        Files.createDirectories(directory);
+        String prefix = "." + absolute.getFileName() + ".";
+        removeLeft(directory, prefix);
+        String unique = ProcessHandle.current().pid() + "-" + TEMPORARY.incrementAndGet();
+        Path temporary = directory.resolve(prefix + unique + ENDING);
+        UNFINISHED.add(temporary);
+        try {
+            Files.write(temporary, bytes, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+            replace(temporary, absolute);
+        } finally {
+            drop(temporary);
+            UNFINISHED.remove(temporary);
+        }
+    }
+
+    /** Removes this file's temporary copies left by dead processes. */
+    private static void removeLeft(Path directory, String prefix) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, entry -> {
+            String name = String.valueOf(entry.getFileName());
+            return name.startsWith(prefix) && isLeft(name.substring(prefix.length()));
+        })) {
+            all.forEach(AtomicFile::drop);
+        } catch (IOException | DirectoryIteratorException e) {
+            // Leftover files are harmless.
+        }
+    }
+
+    /** Whether the PID in a temporary file's suffix belongs to a dead process. */
+    private static boolean isLeft(String rest) {
+        Matcher matcher = UNIQUE.matcher(rest);
+        return matcher.matches()
+                && ProcessHandle.of(Long.parseLong(String.valueOf(matcher.group(1))))
+                        .isEmpty();
+    }
+
+    private static void drop(Path temporary) {
+        try {
+            Files.deleteIfExists(temporary);
+        } catch (IOException e) {
+            // The next writer removes it.
+        }
+    }
+
+    private static void replace(Path from, Path to) throws IOException {
+        try {
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        } catch (AtomicMoveNotSupportedException e) {
+            Files.move(from, to, StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+}

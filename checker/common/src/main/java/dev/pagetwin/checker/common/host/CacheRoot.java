@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.common.host;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Locates the directory that holds downloads and build results. */
+public final class CacheRoot {
+    private CacheRoot() {}
+
+    /** The current user's cache, as an absolute path. It need not exist yet. */
+    public static Path standard() {
+        return standard(System.getenv(), home().toString()).toAbsolutePath().normalize();
+    }
+
+    /** Java's own answer comes from the passwd file, and is {@code ?} for a uid that has no entry there. */
+    static Path home() {
+        String home = System.getenv().getOrDefault("HOME", "");
+        return Path.of(home.isEmpty() ? System.getProperty("user.home", "") : home);
+    }
+
+    /** The cache for the given environment variables and home directory. */
+    public static Path standard(Map<String, String> environment, String home) {
+        Function<String, String> value = name -> environment.getOrDefault(name, "");
+        if (!value.apply("PAGETWIN_KERNEL_CACHE").isEmpty()) {
+            return Path.of(value.apply("PAGETWIN_KERNEL_CACHE"));
+        }
+        String caches = value.apply("XDG_CACHE_HOME");
+        if (!caches.startsWith("/") && !home.startsWith("/")) {
+            throw new SetupException("HOME: found no absolute path, expected one to keep the cache in, or --cache");
+        }
+        Path base = caches.startsWith("/") ? Path.of(caches) : Path.of(home, ".cache");
+        return base.resolve("pagetwin").resolve("kernel");
+    }
+}

@@ -1,0 +1,31 @@
+package dev.pagetwin.checker.common.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/** Names for contents. */
+public final class Digest {
+    private static final int BYTES = 12;
+
+    private Digest() {}
+
+    public static String of(byte[] bytes) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The name of the contents that have this SHA-256 sum, in hexadecimal. */
+    public static String ofSha256(String sum) {
+        return sum.substring(0, 2 * BYTES);
+    }
+
+    public static String of(String... parts) {
+        return of(String.join("\0", parts).getBytes(UTF_8));
+    }
+}

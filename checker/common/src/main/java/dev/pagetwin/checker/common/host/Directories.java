@@ -1,0 +1,188 @@
+package dev.pagetwin.checker.common.host;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Directory helpers that never leave a partly written directory in place. */
+public final class Directories {
+    private Directories() {}
+
+    /** An action that may throw {@link IOException}. */
+    @FunctionalInterface
+    public interface Work {
+        /** Fills the directory. */
+        void fill(Path directory) throws IOException;
+    }
+
+    /** Fills a temporary directory beside {@code directory} and then moves it there, replacing what was there. */
+    public static void whole(Path directory, Work work) {
+        Path parent = parent(directory);
+        try {
+            Files.createDirectories(parent);
+            Path temporary = Files.createTempDirectory(parent, ".new-");
+            try {
+                work.fill(temporary);
+                Files.setPosixFilePermissions(temporary, Files.getPosixFilePermissions(parent));
+                delete(directory);
+                Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
+            } finally {
+                delete(temporary);
+            }
+        } catch (IOException e) {
+            throw failed(directory, e);
+        } catch (UncheckedIOException e) {
+            throw failed(directory, new IOException(e.getCause()));
+        }
+    }
+
+    /** Runs the action in a temporary directory below {@code scratch}, then deletes it. */
+    public static void beside(Path scratch, Work work) {
+        try {
+            Files.createDirectories(scratch);
+            Path temporary = Files.createTempDirectory(scratch, "work-");
+            try {
+                work.fill(temporary);
+            } finally {
+                delete(temporary);
+            }
+        } catch (IOException e) {
+            throw failed(scratch, e);
+        }
+    }
+
+    public static SetupException failed(Path path, IOException e) {
+        String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+        return new SetupException(path + ": cannot be written, " + reason, e);
+    }
+
+    /** Reads a file, or throws {@link SetupException}. */
+    public static byte[] bytes(Path file) {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new SetupException(file + ": cannot be read, " + e.getMessage(), e);
+        }
+    }
+
+    /** The same with one character for each byte. */
+    public static String text(Path file) {
+        return new String(bytes(file), StandardCharsets.ISO_8859_1);
+    }
+
+    public static Path parent(Path path) {
+        Path parent = path.toAbsolutePath().getParent();
+        if (parent == null) {
+            throw new SetupException(path + ": found the root directory, expected a subdirectory");
+        }
+        return parent;
+    }
+
+    public static String name(Path path) {
+        Path name = path.getFileName();
+        return name == null ? "" : name.toString();
+    }
+
+    /** Deletes a directory and all in it, if it is there; links are not followed. */
+    public static void delete(Path directory) throws IOException {
+        if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                Files.delete(file);
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult postVisitDirectory(Path done, @Nullable IOException e) throws IOException {
+                if (e != null) {
+                    throw e;
+                }
+                Files.delete(done);
+                return FileVisitResult.CONTINUE;
+            }
+        });
+    }
+
+    /** Every file below a directory, in the order of their names; nothing if there is no such directory. */
+    public static List<Path> files(Path directory) {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.filter(Files::isRegularFile).sorted().toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The directories in a directory whose names do not begin with a dot, by name. */
+    public static List<Path> directories(Path directory) {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> all = Files.list(directory)) {
+            return all.filter(Files::isDirectory)
+                    .filter(one -> !name(one).startsWith("."))
+                    .sorted(Comparator.comparing(Directories::name))
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Total size in bytes of the files below a directory, which another run may be changing. Each hard link counts separately. */
+    public static long size(Path directory) {
+        long[] total = {0};
+        try {
+            Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+                @Override
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                    total[0] += attributes.isRegularFile() ? attributes.size() : 0;
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult visitFileFailed(Path file, IOException gone) {
+                    return FileVisitResult.CONTINUE;
+                }
+            });
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return total[0];
+    }
+
+    public static long length(Path file) {
+        try {
+            return Files.size(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Formats a size in MB. */
+    public static String megabytes(long bytes) {
+        return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
+    }
+
+    /** Creates a directory if needed, and makes it owner-only. */
+    public static void createPrivate(Path directory) throws IOException {
+        Files.setPosixFilePermissions(Files.createDirectories(directory), PosixFilePermissions.fromString("rwx------"));
+    }
+}

@@ -1,0 +1,114 @@
+package dev.pagetwin.checker.common.host;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Confines a program with bubblewrap. It sees the system's programs and libraries, an empty {@code /tmp} and the paths
+ * named here. It has no network, no home directory, no capabilities and none of the user's environment or processes.
+ * CPU time, memory and disk space are not limited.
+ *
+ * @param bubblewrap the path of {@code bwrap}; empty if nothing is confined
+ */
+public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writable) {
+    public static final Sandbox NONE = of("");
+
+    /** As PID 1, the program takes all its children with it when it ends, and its CPU time is accounted to us. */
+    private static final List<String> ISOLATION = words(
+            "--unshare-all --as-pid-1 --die-with-parent --new-session --cap-drop ALL --dev /dev --proc /proc --tmpfs /tmp");
+
+    private static final List<String> SYSTEM =
+            words("/usr /bin /sbin /lib /lib32 /lib64 /nix/store /etc/alternatives /etc/ld.so.cache");
+
+    /** What a program in {@code PREFIX/bin} needs of its prefix. The rest, as in {@code ~/.local}, may be private. */
+    private static final List<String> PREFIX =
+            words("lib lib64 libexec include share/qemu share/bison aarch64-linux-gnu aarch64-none-linux-gnu");
+
+    private static final List<String> INHERITED = words("PATH LD_LIBRARY_PATH PKG_CONFIG_PATH");
+
+    private static List<String> words(String text) {
+        return List.of(text.split(" "));
+    }
+
+    public static Sandbox of(String bubblewrap) {
+        return new Sandbox(bubblewrap, List.of(), List.of());
+    }
+
+    public boolean confines() {
+        return !bubblewrap.isEmpty();
+    }
+
+    /** Paths that do not exist are left out. */
+    public Sandbox reading(Path... paths) {
+        return new Sandbox(bubblewrap, plus(readable, paths), writable);
+    }
+
+    public Sandbox writing(Path... directories) {
+        return new Sandbox(bubblewrap, readable, plus(writable, directories));
+    }
+
+    private static List<Path> plus(List<Path> old, Path[] more) {
+        return Stream.concat(old.stream(), Stream.of(more).map(Path::toAbsolutePath))
+                .distinct()
+                .toList();
+    }
+
+    /** Adds what a program needs to run, if it is installed outside the system's directories. */
+    public Sandbox running(Path program) {
+        return reading(Stream.of(program, real(program))
+                .map(Directories::parent)
+                .flatMap(bin -> Stream.concat(Stream.of(bin), PREFIX.stream().map(bin::resolveSibling)))
+                .filter(path -> SYSTEM.stream().noneMatch(path::startsWith)
+                        && !CacheRoot.home().startsWith(path))
+                .toArray(Path[]::new));
+    }
+
+    private static Path real(Path path) {
+        try {
+            return path.toRealPath();
+        } catch (IOException absent) {
+            return path;
+        }
+    }
+
+    /** The command line that runs a command inside. The command may begin with {@code NAME=VALUE} words. */
+    public List<String> wrap(List<String> command) {
+        List<String> line = confines() ? bubblewrapCommand() : new ArrayList<>();
+        line.addAll(List.of("env", "-i", "LC_ALL=C"));
+        for (String name : INHERITED) {
+            String value = Subprocess.getenv(name);
+            if (value != null) {
+                line.add(name + "=" + value);
+            }
+        }
+        line.addAll(command);
+        return line;
+    }
+
+    private List<String> bubblewrapCommand() {
+        List<String> line = new ArrayList<>(List.of(bubblewrap));
+        line.addAll(ISOLATION);
+        SYSTEM.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
+        Path home = real(CacheRoot.home());
+        if (home.startsWith("/usr") && home.getNameCount() > 2 && Files.isDirectory(home)) {
+            line.addAll(List.of("--tmpfs", home.toString()));
+        }
+        readable.forEach(path -> line.addAll(List.of("--ro-bind-try", path.toString(), path.toString())));
+        writable.forEach(path -> line.addAll(List.of("--bind", path.toString(), path.toString())));
+        line.addAll(List.of("--remount-ro", "/"));
+        return line;
+    }
+
+    /** Kills a process that was started by {@link #wrap}, and waits until all of it has ended. Its pipes stay open. */
+    public void kill(Process process) {
+        if (process.isAlive()) {
+            List<ProcessHandle> inside = confines() ? process.children().toList() : List.of();
+            (inside.isEmpty() ? List.of(process.toHandle()) : inside).forEach(ProcessHandle::destroyForcibly);
+        }
+        process.onExit().join();
+    }
+}

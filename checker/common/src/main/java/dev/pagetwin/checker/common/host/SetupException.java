@@ -1,0 +1,16 @@
+package dev.pagetwin.checker.common.host;
+
+/** A tool or file on the host is missing or wrong; the message is one line for the user. */
+public final class SetupException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    /** Takes a one-line message. */
+    public SetupException(String message) {
+        super(message);
+    }
+
+    /** Takes a one-line message and its cause. */
+    public SetupException(String message, Throwable cause) {
+        super(message, cause);
+    }
+}

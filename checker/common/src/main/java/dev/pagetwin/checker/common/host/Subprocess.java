@@ -1,0 +1,154 @@
+package dev.pagetwin.checker.common.host;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs a host program with a timeout, and kills it on every exit path. */
+public final class Subprocess {
+    private final List<String> command;
+    private final Map<String, String> environment = new HashMap<>(Map.of("LC_ALL", "C"));
+    private @Nullable Path directory;
+
+    /** Takes the executable and its arguments. */
+    public Subprocess(List<String> command) {
+        this.command = List.copyOf(command);
+    }
+
+    public Subprocess(String... command) {
+        this(List.of(command));
+    }
+
+    /** Sets an environment variable. */
+    public Subprocess with(String name, String value) {
+        environment.put(name, value);
+        return this;
+    }
+
+    /** Sets the working directory. */
+    public Subprocess in(Path where) {
+        directory = where;
+        return this;
+    }
+
+    /** The exit code, stdout and stderr. */
+    public record Result(int code, String out, String err) {
+        public boolean succeeded() {
+            return code == 0;
+        }
+
+        /** Stdout. After a failure it throws a {@link SetupException} of this prefix and the {@link #errorLine}. */
+        public String orThrow(String prefix) {
+            if (!succeeded()) {
+                throw new SetupException(prefix + errorLine());
+            }
+            return out;
+        }
+
+        /** The first error line of the output, else its last line, else the exit code. */
+        public String errorLine() {
+            List<String> lines = (out + "\n" + err)
+                    .lines()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty())
+                    .toList();
+            return lines.stream()
+                    .filter(line -> line.startsWith("E: ") || line.contains("error: "))
+                    .findFirst()
+                    .map(line -> line.replaceFirst("^E: ", "")
+                            .replaceFirst("\\.( Updates for .*)?$", "")
+                            .replaceAll("\\s+", " "))
+                    .orElse(lines.isEmpty() ? "exit code " + code : lines.get(lines.size() - 1));
+        }
+    }
+
+    /** Runs it; output goes through files in {@code scratch}, so that no pipe can fill up. */
+    public Result run(Path scratch, Duration limit) {
+        try {
+            Files.createDirectories(scratch);
+            Path out = Files.createTempFile(scratch, "out", null);
+            Path err = Files.createTempFile(scratch, "err", null);
+            try {
+                int code = run(out, err, limit);
+                return new Result(code, text(out), text(err));
+            } finally {
+                Files.deleteIfExists(out);
+                Files.deleteIfExists(err);
+            }
+        } catch (IOException e) {
+            throw new SetupException(command.get(0) + ": cannot be run, " + e.getMessage(), e);
+        }
+    }
+
+    private int run(Path out, Path err, Duration limit) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command));
+        builder.environment().putAll(environment);
+        if (directory != null) {
+            builder.directory(directory.toFile());
+        }
+        builder.redirectOutput(out.toFile()).redirectError(err.toFile());
+        builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
+        Process process = builder.start();
+        Thread killer = new Thread(process::destroyForcibly);
+        Runtime.getRuntime().addShutdownHook(killer);
+        try {
+            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new SetupException(command.get(0) + ": timed out after " + limit.toSeconds() + " s");
+            }
+            return process.exitValue();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SetupException(command.get(0) + ": interrupted", e);
+        } finally {
+            process.destroyForcibly();
+            forget(killer);
+        }
+    }
+
+    private static void forget(Thread hook) {
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException e) {
+            // The JVM is ending, and the hook has run or will.
+            return;
+        }
+    }
+
+    private static String text(Path file) {
+        try {
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * An environment variable, or null. The system property {@code pagetwin.env.NAME} takes precedence, since a test
+     * cannot change the environment of its own JVM.
+     */
+    public static @Nullable String getenv(String name) {
+        return System.getProperty("pagetwin.env." + name, System.getenv(name));
+    }
+
+    /** Where a program is on the user's PATH, or null. */
+    public static @Nullable Path onPath(String name) {
+        String path = getenv("PATH");
+        for (String directory : (path == null ? "" : path).split(":")) {
+            Path file = Path.of(directory.isEmpty() ? "." : directory, name);
+            if (Files.isExecutable(file) && !Files.isDirectory(file)) {
+                return file.toAbsolutePath();
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,66 @@
+package dev.pagetwin.checker.common.html;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.samskivert.mustache.Escapers;
+import com.samskivert.mustache.Mustache;
+import dev.pagetwin.checker.common.host.Resource;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Renders Mustache templates as self-contained HTML. */
+public final class Templates {
+    /** HTML escaping keeps the data from closing its script element. */
+    private static final Gson GSON = new GsonBuilder().serializeNulls().create();
+
+    private static final Mustache.Compiler COMPILER = Mustache.compiler()
+            .withEscaper(text -> Escapers.HTML.escape(Text.visible(text)))
+            .strictSections(true)
+            .emptyStringIsFalse(true)
+            .zeroIsFalse(true);
+
+    private static final String SHARED_PARTIAL = "head";
+
+    private Templates() {}
+
+    /** Renders a template that lies beside {@code owner}, with the stylesheet and script inlined. Lines end in LF. */
+    public static String page(Class<?> owner, String template, Map<String, Object> model, String script) {
+        String style = Resource.text(Templates.class, "page.css");
+        String code = script.isEmpty() ? "" : Resource.text(owner, script);
+        Map<String, Object> all = new HashMap<String, Object>(model);
+        all.put("style", style);
+        all.put("script", code);
+        // The Content Security Policy allows only this stylesheet and script.
+        all.put("styleHash", hash(style));
+        all.put("scriptHash", hash(code));
+        return COMPILER.withLoader(
+                        partial -> template(partial.equals(SHARED_PARTIAL) ? Templates.class : owner, partial))
+                .compile(template(owner, template))
+                .execute(all);
+    }
+
+    /** One-line JSON, safe inside a script element. */
+    public static String data(JsonElement json) {
+        return GSON.toJson(json);
+    }
+
+    private static String hash(String text) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+            return "sha256-" + Base64.getEncoder().encodeToString(digest);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Reader template(Class<?> owner, String name) {
+        return new StringReader(Resource.text(owner, name + ".mustache"));
+    }
+}

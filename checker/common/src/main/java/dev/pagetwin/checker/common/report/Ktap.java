@@ -1,0 +1,37 @@
+package dev.pagetwin.checker.common.report;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import java.util.List;
+
+/** Writes results as KTAP, the kernel's test output format. */
+public final class Ktap {
+    private Ktap() {}
+
+    /** Renders one test line per result. */
+    public static String of(List<TestResult> cases) {
+        StringBuilder text = new StringBuilder("KTAP version 1\n1.." + cases.size() + "\n");
+        for (int i = 0; i < cases.size(); i++) {
+            TestResult one = cases.get(i);
+            boolean ok = !one.isNewFailure() && one.verdict() != Verdict.INCONCLUSIVE;
+            one.detail().lines().forEach(line -> text.append("# ").append(line).append('\n'));
+            text.append(ok ? "ok " : "not ok ").append(i + 1).append(' ').append(plain(one.name()));
+            String directive = switch (one.verdict()) {
+                case PASS, REPRODUCED -> "";
+                case FAIL -> one.known() ? " # SKIP known failure: " : " # ";
+                case SKIP -> " # SKIP ";
+                case INCONCLUSIVE -> " # ERROR ";
+            };
+            if (!directive.isEmpty()) {
+                text.append(directive).append(plain(one.message()));
+            }
+            text.append('\n');
+        }
+        return text.toString();
+    }
+
+    /** Removes comment markers and line breaks. */
+    private static String plain(String text) {
+        return text.replace('#', ' ').replaceAll("\\R", " ");
+    }
+}

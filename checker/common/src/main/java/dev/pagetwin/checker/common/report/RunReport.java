@@ -1,0 +1,154 @@
+package dev.pagetwin.checker.common.report;
+
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Wrap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** The text, JSON and HTML reports of a run on any target. */
+public record RunReport(String command, RunResult result) {
+    /** One bug usually fails many replayed files. */
+    private static final int FAILURES_SHOWN = 3;
+
+    /** Every test; if quiet, only new failures. */
+    public List<String> listing(Colours paint, boolean quiet) {
+        List<String> lines = new ArrayList<>();
+        result.tests().stream()
+                .filter(test -> !quiet || test.isNewFailure())
+                .forEach(test -> lines.addAll(lines(test, paint)));
+        if (!quiet) {
+            lines.addAll(result.summary());
+        }
+        return lines;
+    }
+
+    /**
+     * What was tested, and the new failures: all that have a counterexample, and the first few others. Without any, the
+     * first few inconclusive tests that have more to say than the last line.
+     */
+    public List<String> summary(Colours paint) {
+        List<List<String>> paragraphs = new ArrayList<>();
+        int others = 0;
+        for (TestResult test : result.tests()) {
+            if (test.isNewFailure() && (test.counterexample() != null || ++others <= FAILURES_SHOWN)) {
+                paragraphs.add(lines(test, paint));
+            }
+        }
+        if (others > FAILURES_SHOWN) {
+            paragraphs.add(List.of("and " + (others - FAILURES_SHOWN)
+                    + (result.worstFirst() ? " more in the complete report" : " more; --json lists every failure")));
+        }
+        result.tests().stream()
+                .filter(test -> result.verdict() == Verdict.INCONCLUSIVE && test.verdict() == Verdict.INCONCLUSIVE)
+                .filter(test -> !test.detail().isEmpty())
+                .limit(FAILURES_SHOWN)
+                .forEach(test -> paragraphs.add(lines(test, paint)));
+        paragraphs.add(result.worstFirst() ? paragraphs.size() : 0, result.summary());
+        return paragraphs.stream()
+                .filter(paragraph -> !paragraph.isEmpty())
+                .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))
+                .toList();
+    }
+
+    /** One test with its details. */
+    public static List<String> lines(TestResult test, Colours paint) {
+        List<String> lines = new ArrayList<>();
+        lines.add(Output.oneLine(test.name()) + ":");
+        Wrap.words("  ", Output.oneLine(test.text())).forEach(line -> lines.add(paint.verdict(test.verdict(), line)));
+        test.detail().lines().forEach(lines::add);
+        if (test.counterexample() != null) {
+            lines.add("written to " + test.counterexample());
+        }
+        return lines;
+    }
+
+    /** The members common to all targets, followed by the target's own. */
+    public JsonObject json() {
+        JsonObject json = new JsonObject();
+        json.addProperty("command", command);
+        json.addProperty("verdict", Output.lower(result.verdict()));
+        json.addProperty("because", result.lastLine());
+        json.add("tests", Json.array(result.tests(), RunReport::json));
+        if (result.json().size() == 0) {
+            json.add("summary", Json.strings(result.summary()));
+        }
+        for (var member : result.json().entrySet()) {
+            if (!json.has(member.getKey())) {
+                json.add(member.getKey(), member.getValue());
+            }
+        }
+        return json;
+    }
+
+    private static JsonObject json(TestResult test) {
+        JsonObject json = new JsonObject();
+        json.addProperty("name", test.name());
+        json.addProperty("verdict", Output.lower(test.verdict()));
+        json.addProperty("message", test.message());
+        if (test.verdict() == Verdict.INCONCLUSIVE && !test.detail().isEmpty()) {
+            json.addProperty("detail", test.detail());
+        }
+        if (test.verdict() == Verdict.FAIL) {
+            Path file = test.counterexample();
+            json.addProperty("signature", test.signature());
+            json.addProperty("known", test.known());
+            json.addProperty("detail", test.detail());
+            json.add("counterexample", Json.orNull(file == null ? null : String.valueOf(file.getFileName())));
+        }
+        return json;
+    }
+
+    /** Writes the index, and each test's own report and counterexample. */
+    public void writeHtml(Path directory, RunContext context) {
+        for (TestResult test : result.tests()) {
+            Supplier<String> html = test.html();
+            Path file = test.counterexample();
+            if (html != null) {
+                context.tryWrite(() -> Output.write(directory.resolve(page(test)), html.get()));
+            }
+            if (file != null) {
+                context.tryWrite(() -> copy(file, directory));
+            }
+        }
+        context.tryWrite(() -> Output.write(directory.resolve(RunPage.FILE), index()));
+    }
+
+    private static void copy(Path file, Path directory) {
+        try {
+            Output.write(directory.resolve(String.valueOf(file.getFileName())), Files.readString(file));
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+        }
+    }
+
+    /** The name of the file with a test's own HTML report. */
+    public static String page(TestResult test) {
+        return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
+    }
+
+    private String index() {
+        UnaryOperator<String> own = result.html();
+        if (own != null) {
+            return own.apply(result.lastLine());
+        }
+        List<List<String>> rows = result.tests().stream()
+                .map(test ->
+                        List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + page(test)))
+                .toList();
+        RunPage.Section table = new RunPage.Section("Tests", "", "", List.of("test", "result", "detail"), rows);
+        return new RunPage(command, result.lastLine(), result.summary(), List.of(), List.of(table), json()).html();
+    }
+}

@@ -1,0 +1,34 @@
+package dev.pagetwin.checker.common.result;
+
+import dev.pagetwin.checker.common.text.Suggestion;
+import java.util.List;
+
+/**
+ * Invalid user input: exit code 2. Each message is one line with the location, the value found and the value expected.
+ */
+public class BadInput extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final transient List<String> lines;
+
+    public BadInput(String line) {
+        this(List.of(line));
+    }
+
+    public BadInput(List<String> lines) {
+        super(String.join("\n", lines));
+        this.lines = List.copyOf(lines);
+    }
+
+    /** An unknown name, with a suggestion and the command that lists valid names. */
+    public static BadInput unknown(String where, String found, String expected, List<String> names, String list) {
+        String near = Suggestion.of(found, names);
+        String guess = near == null ? "" : "did you mean " + near + "? ";
+        return new BadInput(
+                where + ": found '" + found + "', expected " + expected + "; " + guess + "see pagetwin " + list);
+    }
+
+    public List<String> lines() {
+        return lines;
+    }
+}

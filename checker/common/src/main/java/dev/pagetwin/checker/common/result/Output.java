@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.common.result;
+
+import dev.pagetwin.checker.common.host.AtomicFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Writes files and formats messages. I/O errors become {@link BadInput}. */
+public final class Output {
+    private Output() {}
+
+    /** Rejects an unwritable directory before the run starts. It need not exist yet. */
+    public static void checkWritable(Path directory) {
+        if (directory.getFileSystem() != FileSystems.getDefault()) {
+            throw new BadInput(directory + ": cannot be written to, it is in the jar of pagetwin");
+        }
+        Path existing = directory.toAbsolutePath();
+        while (!Files.exists(existing)) {
+            Path parent = existing.getParent();
+            if (parent == null) {
+                break;
+            }
+            existing = parent;
+        }
+        if (!Files.isDirectory(existing)) {
+            throw new BadInput(directory + ": cannot be written to, " + existing + " is not a directory");
+        }
+        if (!Files.isWritable(existing)) {
+            throw new BadInput(directory.toAbsolutePath() + ": cannot be written to, permission denied");
+        }
+    }
+
+    /** Rejects an unwritable file before the run starts. */
+    public static void checkFile(String option, @Nullable Path file) {
+        if (file != null && Files.isDirectory(file)) {
+            throw new BadInput(option + " " + file + ": found a directory, expected the name of a file");
+        }
+        Path directory = file == null ? null : file.toAbsolutePath().getParent();
+        if (directory != null) {
+            checkWritable(directory);
+        }
+    }
+
+    /** Replaces a file atomically. */
+    public static void write(Path file, String text) {
+        try {
+            AtomicFile.write(file, text.getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be written, " + reason(e));
+        }
+    }
+
+    /** The cause of an I/O error, without the file name. */
+    public static String reason(IOException e) {
+        if (e instanceof NoSuchFileException) {
+            return "no such file";
+        }
+        if (e instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        if (e instanceof NotDirectoryException || e instanceof FileAlreadyExistsException) {
+            return "a file is in the way";
+        }
+        String reason = e instanceof FileSystemException f ? f.getReason() : e.getMessage();
+        return reason == null ? e.getClass().getSimpleName() : reason.toLowerCase(Locale.ROOT);
+    }
+
+    /** Removes line breaks and terminal control characters. */
+    public static String oneLine(String text) {
+        StringBuilder line = new StringBuilder();
+        text.strip().replaceAll("\\R\\s*", " ").codePoints().forEach(c -> {
+            int type = Character.getType(c);
+            boolean acts = Character.isISOControl(c) || type == Character.FORMAT || type == Character.SURROGATE;
+            line.appendCodePoint(acts ? '?' : c);
+        });
+        return line.toString();
+    }
+
+    /** The name of a constant as options show it. */
+    public static String lower(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
+}

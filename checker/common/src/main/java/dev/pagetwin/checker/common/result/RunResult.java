@@ -1,0 +1,84 @@
+package dev.pagetwin.checker.common.result;
+
+import com.google.gson.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The results of a run.
+ *
+ * @param summary lines that say what was tested
+ * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
+ * @param json further members of the JSON report; wall-clock figures go last, under {@code timing}
+ * @param html renders the run's HTML report, given its last line; null for a table of the tests
+ * @param worstFirst whether the failures precede the summary, and the last line is never wrapped
+ */
+public record RunResult(
+        List<TestResult> tests,
+        List<String> summary,
+        String conclusion,
+        JsonObject json,
+        @Nullable UnaryOperator<String> html,
+        boolean worstFirst) {
+    public RunResult(
+            List<TestResult> tests,
+            List<String> summary,
+            String conclusion,
+            JsonObject json,
+            @Nullable UnaryOperator<String> html) {
+        this(tests, summary, conclusion, json, html, false);
+    }
+
+    public RunResult(List<TestResult> tests, List<String> summary) {
+        this(tests, summary, "", new JsonObject(), null);
+    }
+
+    /** FAIL for a new failure; else INCONCLUSIVE if any test is, or if no test ran; else PASS. */
+    public Verdict verdict() {
+        if (tests.stream().anyMatch(TestResult::isNewFailure)) {
+            return Verdict.FAIL;
+        }
+        return count(Verdict.INCONCLUSIVE) > 0 || count(Verdict.SKIP) == tests.size()
+                ? Verdict.INCONCLUSIVE
+                : Verdict.PASS;
+    }
+
+    /** The last line of the output: the verdict and its reason. */
+    public String lastLine() {
+        if (!conclusion.isEmpty()) {
+            return verdict() + ": " + conclusion;
+        }
+        long known = tests.stream().filter(TestResult::known).count();
+        List<String> parts = new ArrayList<>();
+        tests.stream()
+                .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
+                .limit(verdict() == Verdict.INCONCLUSIVE ? 1 : 0)
+                .forEach(test -> parts.add(test.message()));
+        if (count(Verdict.SKIP) == tests.size()) {
+            parts.add("no test ran");
+        }
+        for (Verdict verdict : Verdict.values()) {
+            if (count(verdict) > 0) {
+                parts.add(count(verdict) + " " + verdict
+                        + (verdict == Verdict.FAIL && known > 0 ? " (" + known + " known)" : ""));
+            }
+        }
+        return verdict() + ": " + String.join(", ", parts);
+    }
+
+    private long count(Verdict verdict) {
+        return tests.stream().filter(test -> test.verdict() == verdict).count();
+    }
+
+    /** The same results from a run that was interrupted, which never passes. */
+    public RunResult interrupted() {
+        if (count(Verdict.INCONCLUSIVE) > 0) {
+            return this;
+        }
+        List<TestResult> all = new ArrayList<>(tests);
+        all.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
+        return new RunResult(all, summary, "", json, html, worstFirst);
+    }
+}

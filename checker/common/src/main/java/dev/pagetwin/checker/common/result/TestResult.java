@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.common.result;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The result of one test, such as a replayed file or a random search.
+ *
+ * @param message one line: the failure, or the reason for SKIP or INCONCLUSIVE
+ * @param signature one line that identifies a failure across runs, for the baseline
+ * @param detail further text, possibly empty
+ * @param counterexample the file written for this failure
+ * @param location where the SARIF report points
+ * @param html renders a self-contained HTML report of this test
+ * @param known whether this failure is expected, and so does not fail the run
+ */
+public record TestResult(
+        String name,
+        Verdict verdict,
+        String message,
+        String signature,
+        String detail,
+        @Nullable Path counterexample,
+        @Nullable Location location,
+        @Nullable Supplier<String> html,
+        boolean known) {
+    /** A line of a file, counted from 1, with the rule violated there and the steps that lead to it. */
+    public record Location(String file, int line, String rule, List<Step> trace) {}
+
+    /** A step on a line of the location's file. */
+    public record Step(int line, String text) {}
+
+    /** A result whose signature is its name and message. */
+    public static TestResult of(String name, Verdict verdict, String message) {
+        return new TestResult(name, verdict, message, name + ": " + message, "", null, null, null, false);
+    }
+
+    public TestResult withSignature(String signature) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
+    public TestResult withDetail(String detail) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
+    public TestResult withCounterexample(Path counterexample) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
+    public TestResult withLocation(Location location) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
+    public TestResult withHtml(Supplier<String> html) {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, known);
+    }
+
+    /** Marks this failure as expected. */
+    public TestResult asKnown() {
+        return new TestResult(name, verdict, message, signature, detail, counterexample, location, html, true);
+    }
+
+    public boolean isNewFailure() {
+        return verdict == Verdict.FAIL && !known;
+    }
+
+    /** The result word and the message. */
+    public String text() {
+        return verdict + (known ? " (known)" : "") + (message.isEmpty() ? "" : ": " + message);
+    }
+}

@@ -1,0 +1,24 @@
+package dev.pagetwin.checker.common.result;
+
+/** The result of a test or of a whole run. Output uses these names. */
+public enum Verdict {
+    /** The target behaved as specified. */
+    PASS,
+    /** The target violated the specification. */
+    FAIL,
+    /** The test does not apply to the target. Always comes with a reason. */
+    SKIP,
+    /** Nothing failed, but a limit or an interrupt left part of the test undone. */
+    INCONCLUSIVE,
+    /** A seeded bug failed as expected. Counts as a pass. */
+    REPRODUCED;
+
+    /** The exit code of a run with this result. */
+    public int exitCode() {
+        return switch (this) {
+            case PASS, REPRODUCED -> ExitCode.PASS;
+            case FAIL -> ExitCode.FAIL;
+            case SKIP, INCONCLUSIVE -> ExitCode.INCONCLUSIVE;
+        };
+    }
+}

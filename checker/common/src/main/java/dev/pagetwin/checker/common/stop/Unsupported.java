@@ -1,0 +1,24 @@
+package dev.pagetwin.checker.common.stop;
+
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Input that may be valid but exceeds a limit of pagetwin: exit code 3. */
+public final class Unsupported extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public Unsupported(List<String> lines) {
+        super(String.join("\n", lines));
+    }
+
+    public Unsupported(String line) {
+        super(line);
+    }
+
+    /** Throws {@code e} if it is a limit of pagetwin, which must not be reported as a crash of the target. */
+    public static void rethrow(@Nullable Throwable e) {
+        if (e instanceof Unsupported limit) {
+            throw limit;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.common.text;
+
+import java.util.Comparator;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Spelling suggestions for mistyped names. */
+public final class Suggestion {
+    private Suggestion() {}
+
+    /** The name with the smallest edit distance; if none is close, one that contains the word; else null. */
+    public static @Nullable String of(String word, List<String> names) {
+        String best = null;
+        int least = Math.max(2, word.length() / 2) + 1;
+        for (String name : names) {
+            int edits = edits(word, name);
+            if (edits < least) {
+                least = edits;
+                best = name;
+            }
+        }
+        boolean several = word.length() > 2;
+        return best != null || !several
+                ? best
+                : names.stream()
+                        .filter(name -> name.contains(word))
+                        .min(Comparator.comparing(name -> name.indexOf(word)))
+                        .orElse(null);
+    }
+
+    /** The Levenshtein distance. */
+    private static int edits(String a, String b) {
+        int[] row = new int[b.length() + 1];
+        for (int j = 0; j <= b.length(); j++) {
+            row[j] = j;
+        }
+        for (int i = 1; i <= a.length(); i++) {
+            int diagonal = row[0];
+            row[0] = i;
+            for (int j = 1; j <= b.length(); j++) {
+                int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                diagonal = row[j];
+                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
+            }
+        }
+        return row[b.length()];
+    }
+}

@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.common.text;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Breaks text into lines of at most {@value #WIDTH} characters. */
+public final class Wrap {
+    /** The widest line. */
+    public static final int WIDTH = 80;
+
+    private Wrap() {}
+
+    /** Wraps text after a prefix, with a hanging indent. */
+    public static List<String> words(String prefix, String text) {
+        return words(prefix, text, WIDTH);
+    }
+
+    /** Wraps at another width. */
+    public static List<String> words(String prefix, String text, int width) {
+        return pieces(prefix, List.of(text.split(" ")), " ", width);
+    }
+
+    /** Wraps pieces separated by {@code gap}, splitting a piece only if it exceeds a line. */
+    public static List<String> pieces(String prefix, List<String> pieces, String gap) {
+        return pieces(prefix, pieces, gap, WIDTH);
+    }
+
+    public static List<String> pieces(String prefix, List<String> pieces, String gap, int width) {
+        String indent = " ".repeat(prefix.length());
+        int room = width - indent.length();
+        List<String> lines = new ArrayList<>();
+        StringBuilder line = new StringBuilder();
+        for (String piece : pieces) {
+            for (String part : cut(piece, room)) {
+                if (line.length() > 0 && line.length() + gap.length() + part.length() > room) {
+                    lines.add(line.toString());
+                    line.setLength(0);
+                }
+                line.append(line.length() == 0 ? "" : gap).append(part);
+            }
+        }
+        lines.add(line.toString());
+        List<String> out = new ArrayList<>();
+        for (String each : lines) {
+            out.add(((out.isEmpty() ? prefix : indent) + each).stripTrailing());
+        }
+        return out;
+    }
+
+    private static List<String> cut(String piece, int room) {
+        List<String> parts = new ArrayList<>();
+        String rest = piece;
+        while (rest.length() > room) {
+            int space = rest.lastIndexOf(' ', room);
+            int separator = Math.max(rest.lastIndexOf('|', room - 1), rest.lastIndexOf(',', room - 1));
+            int end = space > 0 ? space : separator > 0 ? separator + 1 : room;
+            parts.add(rest.substring(0, end));
+            rest = rest.substring(end).strip();
+        }
+        parts.add(rest);
+        return parts;
+    }
+}

@@ -1,2 +1,0 @@
-/** Looks up designs and seeded bugs by name. The module {@code models} provides them. */
-package dev.pagetwin.checker.catalogue;

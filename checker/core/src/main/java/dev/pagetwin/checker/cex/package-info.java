@@ -1,2 +1,0 @@
-/** Counterexample (.cex) files: data model, printer, parser and replay. */
-package dev.pagetwin.checker.cex;

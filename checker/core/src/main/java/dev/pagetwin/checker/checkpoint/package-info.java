@@ -1,2 +1,0 @@
-/** The file format in which every search saves itself. */
-package dev.pagetwin.checker.checkpoint;

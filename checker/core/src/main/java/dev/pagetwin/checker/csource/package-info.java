@@ -1,2 +1,0 @@
-/** Parses C and assembly in the kernel's style, without preprocessing it. */
-package dev.pagetwin.checker.csource;

@@ -1,2 +1,0 @@
-/** Access to the host: subprocesses, directories and the cache. */
-package dev.pagetwin.checker.host;

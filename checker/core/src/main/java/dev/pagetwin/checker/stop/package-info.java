@@ -1,2 +1,0 @@
-/** Ending a run early: cooperative cancellation, and limits of pagetwin. */
-package dev.pagetwin.checker.stop;

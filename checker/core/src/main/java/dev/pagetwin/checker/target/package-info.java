@@ -1,2 +1,0 @@
-/** The interface to code under test, and the results, budgets and baselines that all targets share. */
-package dev.pagetwin.checker.target;

@@ -1,2 +1,0 @@
-/** Line wrapping and phrases for messages and reports. */
-package dev.pagetwin.checker.text;

@@ -1,2 +1,0 @@
-/** Lockstep execution and comparison of the specification and an implementation. */
-package dev.pagetwin.checker.twin;

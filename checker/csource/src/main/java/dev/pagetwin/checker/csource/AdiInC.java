@@ -1,0 +1,242 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.csource.wasm.Trap;
+import dev.pagetwin.checker.csource.wasm.WasmInstance;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.adi.Adi;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+import run.endive.runtime.ByteArrayMemory;
+
+/** SPARC ADI with tags saved and restored by the kernel's own {@code adi_64.c}. */
+final class AdiInC extends Adi {
+    private static final int BLOCK = 64;
+    private static final int PAGES = 5;
+    private static final int HEAP = 0x10000;
+
+    /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
+    private static final int SCRATCH = 1 << 16;
+
+    private static final long[] START = {0};
+
+    private final SourceCompiler compiler;
+    private @MonotonicNonNull WasmInstance sandbox;
+    private @MonotonicNonNull Heap heap;
+    private long[] state = START;
+    private boolean asking;
+    private byte[] packed = new byte[0];
+    private byte[] ghost = new byte[0];
+
+    AdiInC(SourceCompiler compiler) {
+        this.compiler = compiler;
+    }
+
+    /** The imports that the Java host implements. */
+    static Set<String> known() {
+        return Set.of(
+                "alloc",
+                "free",
+                "done",
+                "pt_asm_ldxa",
+                "pt_asm_stxa",
+                "pt_asm_membar",
+                "__ubsan_handle_type_mismatch_v1_abort");
+    }
+
+    /** Compiler defines for the given number of ADI blocks per page. */
+    static List<String> defines(int granules) {
+        return List.of("-DPAGE_SHIFT=" + shift(granules));
+    }
+
+    private static int shift(int granules) {
+        return Integer.SIZE - Integer.numberOfLeadingZeros(BLOCK * Math.max(2, granules) - 1);
+    }
+
+    // ---- the sandbox, created on first use
+
+    private WasmInstance sandbox() {
+        WasmInstance made = sandbox;
+        if (made == null) {
+            Geometry geometry = env().geometry();
+            packed = new byte[geometry.tagBytes()];
+            ghost = new byte[packed.length];
+            made = compiler.sandbox(defines(geometry.granules()), PAGES, answers(), ByteArrayMemory::new);
+            sandbox = made;
+            made.export("start").call();
+            heap = new Heap(made.memory(), made.address("__global_base"), made.variablesEnd(), HEAP);
+        }
+        return made;
+    }
+
+    private Heap heap() {
+        sandbox();
+        if (heap == null) {
+            throw new IllegalStateException("the sandbox has not started");
+        }
+        return heap;
+    }
+
+    private Map<String, WasmInstance.ImportHandler> answers() {
+        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
+        answers.put("alloc", a -> {
+            int address = heap().alloc((int) a[0]);
+            if (address == 0) {
+                throw new Unsupported("out of memory: the C code holds more than " + HEAP + " bytes");
+            }
+            return address;
+        });
+        answers.put("free", a -> {
+            heap().free((int) a[0]);
+            return 0;
+        });
+        answers.put("done", a -> {
+            if (!asking) {
+                state = heap().save();
+            }
+            return 0;
+        });
+        answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
+            throw new Trap("NULL pointer dereference");
+        });
+        answers.put("pt_asm_membar", a -> 0);
+        answers.put("pt_asm_ldxa", a -> tag((int) a[0]));
+        answers.put("pt_asm_stxa", a -> {
+            setTag((int) a[1], (int) a[0]);
+            return 0;
+        });
+        return answers;
+    }
+
+    /** The ADI version tag at an address; 0 for blocks outside the model. */
+    private long tag(int address) {
+        int shift = shift(env().geometry().granules());
+        int granule = (address & (1 << shift) - 1) / BLOCK;
+        if (granule >= env().geometry().granules()) {
+            return 0;
+        }
+        env().readTags(Ids.pfn(address >>> shift), packed);
+        return packed[granule >> 1] >> 4 * (granule & 1) & 15;
+    }
+
+    private void setTag(int address, int version) {
+        int shift = shift(env().geometry().granules());
+        int granule = (address & (1 << shift) - 1) / BLOCK;
+        int pfn = address >>> shift;
+        if (granule >= env().geometry().granules()) {
+            return;
+        }
+        byte[] page = pfn == SCRATCH ? ghost : packed;
+        if (pfn != SCRATCH) {
+            env().readTags(Ids.pfn(pfn), packed);
+        }
+        int at = 4 * (granule & 1);
+        page[granule >> 1] = (byte) (page[granule >> 1] & ~(15 << at) | (version & 15) << at);
+        if (pfn != SCRATCH) {
+            env().writeTags(Ids.pfn(pfn), packed);
+        }
+    }
+
+    private long call(String export, long... arguments) {
+        return sandbox().export(export).call(arguments);
+    }
+
+    // ---- arch hooks
+
+    @Override
+    protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
+        return env().allocTagBuffer() && call("save", mm, va, pfn) == 0;
+    }
+
+    @Override
+    protected void restore(int mm, @VpnNo int va, @PfnNo int pfn) {
+        call("restore", mm, va, pfn);
+    }
+
+    @Override
+    public void initNewContext(int mm) {
+        call("forget", mm);
+    }
+
+    @Override
+    public void destroyContext(int mm) {
+        call("forget", mm);
+    }
+
+    // ---- state inspection
+
+    /** Reads the saved tags by running a restore and rolling it back. */
+    @Override
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
+        if (mm < 0 || !isCovered(mm, va)) {
+            return false;
+        }
+        asking = true;
+        sandbox().inspect(() -> call("restore", mm, va, SCRATCH));
+        asking = false;
+        heap().load(state);
+        for (int i = 0; i < out.length; i++) {
+            out[i] = (byte) (ghost[i >> 1] >> 4 * (i & 1) & 15);
+        }
+        return true;
+    }
+
+    private boolean isCovered(int mm, int va) {
+        for (int i = 0; i < descriptors(); i++) {
+            if (call("look", mm, i, 0) > 0 && call("look", mm, i, 1) <= va && va <= call("look", mm, i, 2)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The number of 16-byte tag storage descriptors that fit in a page. */
+    @Override
+    protected int descriptors() {
+        return (1 << shift(env().geometry().granules())) / 16;
+    }
+
+    @Override
+    public void leakedTags(Consumer<String> report) {
+        for (int mm = 0; mm < env().geometry().mms(); mm++) {
+            for (int i = 0; i < descriptors(); i++) {
+                long users = call("look", mm, i, 0);
+                long end = users == 0
+                        ? -1
+                        : Math.min(call("look", mm, i, 2), env().geometry().vas() - 1);
+                int nonPresent = 0;
+                for (int va = users == 0 ? 0 : (int) call("look", mm, i, 1); va <= end; va++) {
+                    long pte = env().pte(mm, Ids.vpn(va));
+                    nonPresent += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
+                }
+                if (users > nonPresent) {
+                    report.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + nonPresent
+                            + " swap or migration entries");
+                }
+            }
+        }
+    }
+
+    // ---- snapshots
+
+    @Override
+    public long[] save() {
+        sandbox();
+        return state;
+    }
+
+    @Override
+    public void load(long[] saved) {
+        heap().load(saved);
+        state = saved;
+    }
+}

@@ -1,0 +1,44 @@
+package dev.pagetwin.checker.csource;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}. */
+final class AsmCalls {
+    private static final String TEXT = "\"((?:[^\"\\\\]|\\\\.)*)\"";
+    private static final Pattern ASM = Pattern.compile(
+            "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
+
+    /** What follows the type of an argument. */
+    private static final Pattern VALUE = Pattern.compile(" (?:%|@|-?\\d|undef|poison|null|true|false).*");
+
+    private AsmCalls() {}
+
+    /** Returns the rewritten IR. */
+    static String of(String text) {
+        Map<String, String> declared = new LinkedHashMap<>();
+        String calls = text.lines()
+                .map(line -> {
+                    Matcher asm = ASM.matcher(line);
+                    if (!asm.find() || String.valueOf(asm.group(3)).isEmpty()) {
+                        return line;
+                    }
+                    String name = "pt_asm_" + String.valueOf(asm.group(3)).split("\\W", 2)[0];
+                    String arguments = String.valueOf(asm.group(5));
+                    List<String> types = Stream.of(arguments.split(",\\s*"))
+                            .filter(one -> !one.isEmpty())
+                            .map(one -> VALUE.matcher(one).replaceFirst(""))
+                            .toList();
+                    declared.put(name, "declare " + asm.group(2) + " @" + name + "(" + String.join(", ", types) + ")");
+                    return line.substring(0, asm.start()) + asm.group(1) + " " + asm.group(2) + " @" + name + "("
+                            + arguments + ")" + asm.group(6);
+                })
+                .collect(Collectors.joining("\n"));
+        return calls + "\n" + String.join("\n", declared.values()) + "\n";
+    }
+}

@@ -1,0 +1,126 @@
+package dev.pagetwin.checker.csource;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A minimal parser for kernel-style C, where function braces are in the first column. It lists definitions and removes
+ * unused ones.
+ */
+final class CFile {
+    private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
+    private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
+    private static final Pattern MACRO =
+            Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
+    private static final Pattern VARIABLE =
+            Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
+    private static final Pattern COMMENT = Pattern.compile("/\\*.*?\\*/|//[^\\n]*", Pattern.DOTALL);
+
+    private final List<String> lines;
+    private final List<Part> parts = new ArrayList<>();
+
+    /** A function or variable definition, with its line range, signature and name. */
+    private record Part(int from, int to, String head, String name, boolean function) {}
+
+    CFile(String text) {
+        lines = text.lines().toList();
+        int start = 0;
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i);
+            if (line.equals("{")) {
+                int end = i;
+                while (end < lines.size() - 1 && !lines.get(end).startsWith("}")) {
+                    end++;
+                }
+                add(start, end, i, true);
+                i = end;
+                start = end + 1;
+            } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
+                start = i + 1;
+            } else if (!line.startsWith("\t") && !line.startsWith(" ") && line.endsWith("{") && !line.contains("=")) {
+                while (i < lines.size() - 1 && !lines.get(i).startsWith("}")) {
+                    i++;
+                }
+                start = i + 1;
+            } else if (line.endsWith(";")
+                    || line.endsWith(")")
+                            && i + 1 < lines.size()
+                            && lines.get(i + 1).isBlank()) {
+                add(start, i, i + 1, false);
+                start = i + 1;
+            }
+        }
+    }
+
+    private void add(int from, int to, int headEnd, boolean function) {
+        String head =
+                COMMENT.matcher(String.join("\n", lines.subList(from, headEnd))).replaceAll("");
+        Matcher matcher = function ? FUNCTION.matcher(head) : MACRO.matcher(head);
+        if (function ? matcher.find() : matcher.matches()) {
+            parts.add(new Part(from, to, head, String.valueOf(matcher.group(1)), function));
+        } else if (!function && !head.contains("(")) {
+            Matcher variable = VARIABLE.matcher(head);
+            if (variable.find()) {
+                parts.add(new Part(from, to, head, String.valueOf(variable.group(1)), false));
+            }
+        }
+    }
+
+    /** Maps function names to signatures. */
+    Map<String, String> functions() {
+        Map<String, String> heads = new HashMap<>();
+        parts.stream()
+                .filter(Part::function)
+                .forEach(part -> heads.put(part.name(), part.head().strip().replaceAll("\\s+", " ")));
+        return heads;
+    }
+
+    /** The trimmed text of a line, numbered from 1. */
+    String line(int number) {
+        return lines.get(number - 1).strip();
+    }
+
+    /** The line, from 1, in which the name is first called or used; 0 if in none. */
+    int lineOf(String name) {
+        Pattern used = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
+        for (int i = 0; i < lines.size(); i++) {
+            if (!lines.get(i).startsWith("#") && used.matcher(lines.get(i)).find()) {
+                return i + 1;
+            }
+        }
+        return 0;
+    }
+
+    /** Keeps only these functions, their dependencies and variables that a header may use. Preserves line numbers. */
+    String only(Set<String> functions) {
+        Set<Part> kept = new HashSet<>();
+        Set<String> wanted = new HashSet<>(functions);
+        boolean more = true;
+        while (more) {
+            more = false;
+            for (Part part : parts) {
+                boolean shared = !part.function() && !part.head().matches("(?s)\\s*(static\\b|\\w+\\().*");
+                if ((shared || wanted.contains(part.name())) && kept.add(part)) {
+                    String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
+                    WORD.matcher(COMMENT.matcher(text).replaceAll(""))
+                            .results()
+                            .forEach(one -> wanted.add(one.group()));
+                    more = true;
+                }
+            }
+        }
+        List<String> left = new ArrayList<>(lines);
+        parts.stream().filter(part -> !kept.contains(part)).forEach(part -> {
+            for (int i = part.from(); i <= part.to(); i++) {
+                left.set(i, "");
+            }
+        });
+        return String.join("\n", left) + "\n";
+    }
+}

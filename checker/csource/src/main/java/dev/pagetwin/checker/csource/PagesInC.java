@@ -1,0 +1,39 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.VpnNo;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+
+/** Runs the user's C for the tags of resident pages, with the reference implementation's tag store for swap. */
+final class PagesInC extends MteSwapTags {
+    private final SourceCompiler code;
+    private @MonotonicNonNull TagCalls calls;
+
+    PagesInC(SourceCompiler code) {
+        this.code = code;
+    }
+
+    private TagCalls calls() {
+        TagCalls made = calls;
+        if (made == null) {
+            made = new TagCalls(code, env());
+            calls = made;
+        }
+        return made;
+    }
+
+    @Override
+    public void copyHighpage(@PfnNo int to, @PfnNo int from) {
+        if (!calls().copied(to, from)) {
+            super.copyHighpage(to, from);
+        }
+    }
+
+    @Override
+    public void setPte(int mm, @VpnNo int va, long newPte) {
+        if (!calls().synced(mm, va, newPte)) {
+            super.setPte(mm, va, newPte);
+        }
+    }
+}

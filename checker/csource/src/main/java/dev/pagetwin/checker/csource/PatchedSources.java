@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.common.csyntax.SourceFile;
+import dev.pagetwin.checker.common.csyntax.SourceFunction;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Copies of the files that a patch changes or adds. */
+final class PatchedSources {
+    private final Path tree;
+    private final Path copies;
+    private final List<String> names;
+
+    /**
+     * Writes the copies.
+     *
+     * @param texts the patched files by their names in the tree, one character for each byte
+     * @param tree the kernel tree, which is not modified
+     */
+    PatchedSources(Map<String, String> texts, Path tree, Path copies) throws IOException {
+        this.tree = tree.toAbsolutePath().normalize();
+        this.copies = copies;
+        this.names = List.copyOf(texts.keySet());
+        for (Map.Entry<String, String> text : texts.entrySet()) {
+            Path copy = copies.resolve(text.getKey());
+            Files.createDirectories(copy.resolveSibling("."));
+            Files.writeString(copy, text.getValue(), StandardCharsets.ISO_8859_1);
+        }
+    }
+
+    /**
+     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions.
+     */
+    record Change(String name, Path copy, List<SourceFunction> functions) {}
+
+    /** The source files in which more than comments and layout changed. */
+    List<Change> changes() throws IOException {
+        List<Change> changes = new ArrayList<>();
+        for (String name :
+                names.stream().filter(one -> one.matches(".*\\.[chS]")).toList()) {
+            Path copy = copies.resolve(name).normalize();
+            SourceFile before = parse(tree.resolve(name));
+            SourceFile after = parse(copy);
+            if (!before.words().equals(after.words())) {
+                List<List<String>> old =
+                        before.functions().stream().map(before::withMacros).toList();
+                changes.add(new Change(
+                        name,
+                        copy,
+                        after.functions().stream()
+                                .filter(one -> !old.contains(after.withMacros(one)))
+                                .toList()));
+            }
+        }
+        return changes;
+    }
+
+    private static SourceFile parse(Path file) throws IOException {
+        return SourceFile.of(file.toString(), Files.exists(file) ? Files.readString(file) : "");
+    }
+
+    /** The patched copy of a file, or the file itself if unchanged. */
+    Path applied(Path file) {
+        Path whole = file.toAbsolutePath().normalize();
+        Path copy = copies.resolve(whole.startsWith(tree) ? tree.relativize(whole) : file);
+        return Files.exists(copy) ? copy : file;
+    }
+
+    /** The headers that the patch adds, and the files it adds in the same directories as these. */
+    List<Path> addedFiles(List<Path> files) {
+        return names.stream()
+                .filter(name -> !Files.exists(tree.resolve(name)))
+                .map(copies::resolve)
+                .filter(one -> !files.contains(one))
+                .filter(one -> one.toString().endsWith(".h")
+                        || one.toString().endsWith(".c")
+                                && files.stream()
+                                        .anyMatch(file -> applied(file)
+                                                .resolveSibling(".")
+                                                .equals(one.resolveSibling("."))))
+                .toList();
+    }
+}

@@ -1,0 +1,142 @@
+package dev.pagetwin.checker.csource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The environment for compiling a kernel file on its own: stub headers and exported entry points. */
+enum Shim {
+    /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */
+    TAGS(
+            List.of("exports.c", "xarray.c"),
+            List.of(
+                    "arch_prepare_to_swap",
+                    "arch_swap_restore",
+                    "arch_swap_invalidate_page",
+                    "arch_swap_invalidate_area",
+                    "mte_save_tags",
+                    "copy_highpage",
+                    "mte_sync_tags"),
+            TagCalls.known(),
+            List.of(),
+            List.of()),
+
+    /** contpte: {@code contpte.c}, with the tree's own page table headers. */
+    TABLES(
+            List.of("exports.c", "flags.c"),
+            List.of("contpte_ptep_get"),
+            TablesInC.known(),
+            List.of(
+                    "arch/arm64/include/asm/pgtable.h", "arch/arm64/include/asm/pgtable-hwdef.h",
+                    "arch/arm64/include/asm/pgtable-prot.h", "arch/arm64/include/asm/pgtable-types.h",
+                    "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
+                    "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
+            List.of(
+                    "-DCONFIG_PGTABLE_LEVELS=4",
+                    "-DCONFIG_ARM64_PAGE_SHIFT=12",
+                    "-DCONFIG_ARM64_4K_PAGES",
+                    "-DCONFIG_ARM64_VA_BITS=48",
+                    "-DCONFIG_ARM64_PA_BITS=48",
+                    "-DCONFIG_ARM64_CONTPTE",
+                    "-DCONFIG_ARM64_CONT_PMD_SHIFT=4",
+                    "-DCONFIG_TRANSPARENT_HUGEPAGE",
+                    "-DCONFIG_MMU")),
+
+    /** SPARC ADI's tag store: {@code adi_64.c}, without its hypervisor calls. */
+    ADI(
+            List.of("exports.c"),
+            List.of("adi_save_tags", "adi_restore_tags"),
+            AdiInC.known(),
+            List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
+            List.of());
+
+    private final List<String> sources;
+    private final List<String> roles;
+    private final Set<String> known;
+    private final List<String> headers;
+    private final List<String> options;
+
+    Shim(List<String> sources, List<String> roles, Set<String> known, List<String> headers, List<String> options) {
+        this.sources = sources;
+        this.roles = roles;
+        this.known = known;
+        this.headers = headers;
+        this.options = options;
+    }
+
+    /** Support files compiled with the kernel's files. */
+    List<String> sources() {
+        return sources;
+    }
+
+    /** Entry points. A file must define at least one to use this shim. */
+    List<String> roles() {
+        return roles;
+    }
+
+    /** The imports that the Java host implements. */
+    Set<String> known() {
+        return known;
+    }
+
+    /** Headers taken from the kernel tree instead of the stubs. */
+    List<String> headers() {
+        return headers;
+    }
+
+    /** Macros of the kernel's configuration. */
+    List<String> options() {
+        return options;
+    }
+
+    /** The shim for a file that defines these functions, or null. */
+    static @Nullable Shim of(Set<String> functions) {
+        for (Shim shim : values()) {
+            if (shim.roles.stream().anyMatch(functions::contains)) {
+                return shim;
+            }
+        }
+        return null;
+    }
+
+    /** The tree that a file is in, or null. */
+    static @Nullable Path tree(Path file) {
+        Path directory = file.toAbsolutePath().normalize().getParent();
+        while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {
+            directory = directory.getParent();
+        }
+        return directory;
+    }
+
+    /** Compiler defines that tell the export wrappers which functions exist, and with which signatures. */
+    static List<String> defines(Map<String, String> functions) {
+        List<String> options = new ArrayList<>();
+        functions.forEach((name, head) -> {
+            options.add("-DHAS_" + name);
+            if (isSwapHook(name)) {
+                options.add("-DHAS_SWAP_HOOK");
+            }
+            if (head.startsWith("bool ")) {
+                options.add("-DRETURNS_" + name);
+            }
+            if (hasOldPteArgument(head)) {
+                options.add("-DOLD_" + name);
+            }
+        });
+        return options;
+    }
+
+    /** Whether core mm calls the function to save, restore or free the tags of swapped-out pages. */
+    static boolean isSwapHook(String name) {
+        return name.startsWith("arch_") && TAGS.roles.contains(name);
+    }
+
+    /** Whether the signature also takes the old PTE. */
+    static boolean hasOldPteArgument(String head) {
+        return head.matches(".*pte_t \\w+, pte_t \\w+\\)");
+    }
+}

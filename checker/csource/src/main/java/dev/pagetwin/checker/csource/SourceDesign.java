@@ -1,0 +1,269 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.csource.wasm.Clang;
+import dev.pagetwin.checker.csource.wasm.SourceException;
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.op.Op;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** An implementation built from kernel C files. Their functions replace the matching parts of the Java reference. */
+public final class SourceDesign implements Design {
+    private final String name;
+    private final @Nullable SourceCompiler tags;
+    private final @Nullable SourceCompiler tables;
+    private final @Nullable SourceCompiler adi;
+    private final List<SourceCompiler> all;
+    private final @Nullable SourceDesign before;
+    private final FunctionCoverage coverage;
+    private volatile @Nullable Boolean savedTagsOnly;
+
+    private SourceDesign(
+            String name,
+            Map<Shim, SourceCompiler> compilers,
+            @Nullable SourceDesign before,
+            FunctionCoverage coverage) {
+        this.coverage = coverage;
+        this.name = name;
+        this.all = List.copyOf(compilers.values());
+        this.before = before;
+        this.tags = compilers.get(Shim.TAGS);
+        this.tables = compilers.get(Shim.TABLES);
+        this.adi = compilers.get(Shim.ADI);
+    }
+
+    /**
+     * The input to compile.
+     *
+     * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the tree; may be added
+     *     by the patch
+     * @param linux the kernel tree for headers, or null for the tree containing the first file
+     * @param patch given the tree, returns the text (ISO 8859-1) of each patched file by its name there; or null
+     */
+    public record Request(
+            List<Path> files,
+            @Nullable Path linux,
+            @Nullable Function<Path, Map<String, String>> patch) {}
+
+    /**
+     * Compiles the files.
+     *
+     * @throws SourceException on a compiler error or an undefined function
+     */
+    public static SourceDesign of(Request wanted) throws SourceException {
+        try {
+            Path directory = Files.createTempDirectory("pagetwin-source");
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
+            Path linux = wanted.linux();
+            List<Path> files =
+                    wanted.files().stream().map(file -> found(file, linux)).toList();
+            Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
+            Function<Path, Map<String, String>> apply = wanted.patch();
+            if (apply == null) {
+                return of(files, tree == null ? List.of() : List.of(tree), directory, null, List.of());
+            }
+            Path root = tree == null ? Path.of("") : tree;
+            Path copies = directory.resolve("patched");
+            PatchedSources patch = new PatchedSources(apply.apply(root), root, copies);
+            List<Path> old = files.stream().filter(Files::exists).toList();
+            SourceDesign before =
+                    old.isEmpty() ? null : of(old, List.of(root), directory.resolve("before"), null, List.of());
+            List<Path> after =
+                    new ArrayList<>(files.stream().map(patch::applied).toList());
+            after.addAll(patch.addedFiles(after));
+            return of(after, List.of(copies, root), directory.resolve("after"), before, patch.changes());
+        } catch (IOException e) {
+            throw new SourceException(String.valueOf(e));
+        }
+    }
+
+    /** Also accepts a path relative to the kernel tree. */
+    private static Path found(Path file, @Nullable Path linux) {
+        return linux == null || Files.exists(file) ? file : linux.resolve(file);
+    }
+
+    private static SourceDesign of(
+            List<Path> files,
+            List<Path> trees,
+            Path directory,
+            @Nullable SourceDesign before,
+            List<PatchedSources.Change> changes)
+            throws IOException, SourceException {
+        Clang clang = Clang.find();
+        FunctionCoverage coverage = new FunctionCoverage(changes);
+        Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
+        for (Map.Entry<Shim, List<Path>> one : sorted(files).entrySet()) {
+            Shim shim = one.getKey();
+            List<Path> own = one.getValue();
+            SourceCompiler compiler =
+                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, trees, coverage);
+            compiler.make(
+                    switch (shim) {
+                        case TAGS -> TagCalls.defines(128);
+                        case TABLES -> TablesInC.defines(2);
+                        case ADI -> AdiInC.defines(1);
+                    });
+            compilers.put(shim, compiler);
+        }
+        return new SourceDesign(name(files), compilers, before, coverage);
+    }
+
+    /** Groups files by shim. Files without an entry point join the first group. */
+    private static Map<Shim, List<Path>> sorted(List<Path> files) throws IOException, SourceException {
+        Map<Shim, List<Path>> sorted = new EnumMap<>(Shim.class);
+        List<Path> helpers = new ArrayList<>();
+        for (Path file : files) {
+            if (!Files.isReadable(file)) {
+                throw new SourceException(file + ": found no such file, expected a kernel source file");
+            }
+            Shim shim = Shim.of(new CFile(Files.readString(file)).functions().keySet());
+            if (shim == null) {
+                helpers.add(file);
+            } else {
+                sorted.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
+            }
+        }
+        if (sorted.isEmpty()) {
+            throw new SourceException(files.get(0) + ": defines no function that pagetwin can call, expected one of "
+                    + Stream.of(Shim.values())
+                            .flatMap(shim -> shim.roles().stream())
+                            .collect(Collectors.joining(", ")));
+        }
+        sorted.values().iterator().next().addAll(helpers);
+        return sorted;
+    }
+
+    /** A design name that is valid in a counterexample file. */
+    private static String name(List<Path> files) {
+        return files.stream()
+                .filter(file -> file.toString().endsWith(".c"))
+                .map(file -> String.valueOf(file.getFileName())
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^a-z0-9.]+", "-"))
+                .collect(Collectors.joining("-"));
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public Profile profile(Profile profile) {
+        if (adi != null) {
+            return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), true);
+        }
+        return tags == null
+                ? profile
+                : new Profile(SaveAt.WRITEBACK, profile.slotCache(), profile.device(), false, profile.claim());
+    }
+
+    @Override
+    public boolean isExercised(Bounds bounds) {
+        return tags != null || adi != null || bounds.cont() > 1;
+    }
+
+    @Override
+    public boolean isStore() {
+        return tables == null;
+    }
+
+    /** Determined by a short random test before an exhaustive search. */
+    @Override
+    public synchronized boolean savesTagsBySlot() {
+        Boolean known = savedTagsOnly;
+        if (known == null) {
+            SourceCompiler store = tags;
+            known = adi == null
+                    && (store == null
+                            || !StoreInC.isIn(store)
+                            || coverage.uncounted(() -> PerSlotStoreInC.fits(store)));
+            savedTagsOnly = known;
+        }
+        return known;
+    }
+
+    @Override
+    public Kernel boot(Bounds bounds) {
+        SourceCompiler c = tables;
+        if (c == null) {
+            return Reference.boot(bounds, hooks(bounds), Paths.REFERENCE);
+        }
+        Paths paths = Paths.REFERENCE.with(
+                PageTables.class,
+                k -> k.geometry.cont() > 1
+                        ? new TablesInC(c, k.geometry, k.frames, k.arch)
+                        : new PageTables(k.geometry));
+        return Reference.boot(bounds, hooks(bounds), paths);
+    }
+
+    private ArchHooks hooks(Bounds bounds) {
+        if (adi != null) {
+            return new AdiInC(adi);
+        }
+        if (tags == null) {
+            return Reference.hooks(bounds.profile());
+        }
+        if (!StoreInC.isIn(tags)) {
+            return new PagesInC(tags);
+        }
+        return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
+    }
+
+    /** Names the functions that no run has called so far. */
+    public List<String> coverageNotes() {
+        return coverage.notes();
+    }
+
+    /** Why the runs so far leave the patch untested; empty if every function that it changes ran. */
+    public List<String> untested() {
+        return coverage.untested();
+    }
+
+    /** Explains a failing trace: the C lines involved, and the result without the patch. */
+    public List<String> description(Bounds bounds, List<Op> ops) {
+        List<String> lines = new ArrayList<>();
+        for (SourceCompiler compiler : all) {
+            lines.addAll(SuspectLines.of(compiler, this, bounds, ops));
+        }
+        if (before != null) {
+            Divergence old = Twin.run(bounds, before, Compare.STATE, ops).divergence();
+            lines.add(
+                    old == null
+                            ? "Without the patch these steps pass."
+                            : "Without the patch it " + old.summary() + ".");
+        }
+        return lines;
+    }
+
+    /** Deletes a temporary directory, ignoring errors. */
+    private static void delete(Path directory) {
+        try (Stream<Path> all = Files.walk(directory)) {
+            all.sorted(Comparator.reverseOrder()).forEach(one -> one.toFile().delete());
+        } catch (IOException e) {
+            return;
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.mte.Mte;
+import dev.pagetwin.impl.page.NibbleTags;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs the user's C as the tag store for swapped-out pages, along with any other tag functions it defines. */
+class StoreInC extends Mte {
+    private final SourceCompiler code;
+
+    /** Up to Linux 6.9, {@code arch_prepare_to_swap} takes a page instead of a folio. */
+    private final boolean takesFolios;
+
+    private @MonotonicNonNull TagCalls calls;
+
+    /** Cache of each slot's saved tags, valid until the next call that may change them. */
+    private byte[] @Nullable [] savedTagsCache = new byte[0][];
+
+    private boolean[] known = new boolean[0];
+
+    StoreInC(SourceCompiler code) {
+        this.code = code;
+        this.takesFolios =
+                code.functions().getOrDefault("arch_prepare_to_swap", "").contains("struct folio");
+    }
+
+    /** Whether the C code defines a tag store, rather than only functions for resident pages. */
+    static boolean isIn(SourceCompiler code) {
+        return code.functions().containsKey("mte_save_tags")
+                || code.functions().keySet().stream().anyMatch(Shim::isSwapHook);
+    }
+
+    /** For read-only calls. Use {@link #change} for calls that may modify saved tags. */
+    final TagCalls calls() {
+        TagCalls made = calls;
+        if (made == null) {
+            made = new TagCalls(code, env());
+            savedTagsCache = new byte[env().geometry().slots()][];
+            known = new boolean[savedTagsCache.length];
+            calls = made;
+        }
+        return made;
+    }
+
+    private TagCalls change() {
+        TagCalls made = calls();
+        forget();
+        return made;
+    }
+
+    /** Invalidates the cache after the C state may have changed. */
+    final void forget() {
+        Arrays.fill(known, false);
+        changed();
+    }
+
+    /** Lets a subclass invalidate its own caches. */
+    void changed() {}
+
+    // ---- arch hooks
+
+    @Override
+    public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
+        return change().prepare(pfn, slot, 1);
+    }
+
+    @Override
+    public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
+        return takesFolios ? change().prepare(head, slot, pages) : super.prepareToSwapFolio(head, slot, pages);
+    }
+
+    @Override
+    public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
+        change().restore(slot, pfn, 1);
+    }
+
+    @Override
+    public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
+        if (takesFolios) {
+            change().restore(slot, head, pages);
+        } else {
+            super.swapRestoreFolio(slot, head, pages);
+        }
+    }
+
+    @Override
+    public void swapInvalidatePage(@SlotNo int slot) {
+        change().call(
+                        "invalidate_page",
+                        env().geometry().swapDeviceOf(slot),
+                        env().geometry().offsetOnDevice(slot));
+    }
+
+    @Override
+    public void swapInvalidateArea(int type) {
+        change().call("invalidate_area", type);
+    }
+
+    @Override
+    public void copyHighpage(@PfnNo int to, @PfnNo int from) {
+        if (!calls().copied(to, from)) {
+            super.copyHighpage(to, from);
+        }
+    }
+
+    @Override
+    public void setPte(int mm, @VpnNo int va, long newPte) {
+        if (!calls().synced(mm, va, newPte)) {
+            super.setPte(mm, va, newPte);
+        }
+    }
+
+    // ---- state inspection
+
+    /** The slot's saved tags, or null. */
+    final byte @Nullable [] savedTags(@SlotNo int slot) {
+        TagCalls asked = calls();
+        if (!known[slot]) {
+            savedTagsCache[slot] = asked.peekSavedTags(slot);
+            known[slot] = true;
+        }
+        return savedTagsCache[slot];
+    }
+
+    @Override
+    public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] out) {
+        byte[] tags = savedTags(slot);
+        if (tags != null) {
+            NibbleTags.unpack(tags, out);
+        }
+        return tags != null;
+    }
+
+    @Override
+    public void leakedTags(Consumer<String> report) {
+        for (int slot = 0; slot < env().geometry().slots(); slot++) {
+            if (hasLeakedTags(Ids.slot(slot))) {
+                report.accept("saved tags of slot s" + slot + ", which is free");
+            }
+        }
+    }
+
+    private boolean hasLeakedTags(@SlotNo int slot) {
+        return env().slotFree(slot) && savedTags(slot) != null;
+    }
+
+    // ---- snapshots
+
+    @Override
+    public boolean canSave() {
+        return true;
+    }
+
+    /** A snapshot of the entire C state. */
+    @Override
+    public long[] save() {
+        return calls().state();
+    }
+
+    @Override
+    public void load(long[] saved) {
+        change().load(saved);
+    }
+}

@@ -1,0 +1,122 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Random;
+
+/** Locates a bug by comparing the C lines run by the failing step with those run by passing steps of the same kind. */
+final class SuspectLines {
+    private static final int RANDOM_RUNS = 12;
+    private static final int STEPS_PER_RUN = 40;
+
+    private final SourceCompiler compiler;
+    private final Design design;
+    private final Bounds bounds;
+    private final Class<?> kind;
+
+    private final BitSet ran = new BitSet();
+    private final BitSet suspect = new BitSet();
+
+    /** The lines run by any passing step of this kind, and by all of them. */
+    private final BitSet some = new BitSet();
+
+    private final BitSet all = new BitSet();
+    private boolean passing;
+
+    private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Op last) {
+        this.compiler = compiler;
+        this.design = design;
+        this.bounds = bounds;
+        this.kind = last.getClass();
+    }
+
+    /**
+     * Formats the lines that differ.
+     *
+     * @param ops a trace that fails at its last step
+     */
+    static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, List<Op> ops) {
+        SuspectLines trace = new SuspectLines(compiler, design, bounds, ops.get(ops.size() - 1));
+        compiler.trace(trace.ran);
+        try {
+            trace.run(ops);
+            trace.runRandomTests();
+        } finally {
+            compiler.trace(null);
+        }
+        return trace.lines(ops.size());
+    }
+
+    private void run(List<Op> ops) {
+        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        for (Op op : ops) {
+            if (passes(twin, op)) {
+                recordPassing(op);
+            } else {
+                suspect.or(ran);
+                return;
+            }
+        }
+    }
+
+    private boolean passes(Twin twin, Op op) {
+        ran.clear();
+        Divergence divergence = twin.step(op);
+        return divergence == null;
+    }
+
+    private void recordPassing(Op op) {
+        if (kind.isInstance(op) && !ran.isEmpty()) {
+            some.or(ran);
+            if (passing) {
+                all.and(ran);
+            } else {
+                all.or(ran);
+            }
+            passing = true;
+        }
+    }
+
+    /** Collects coverage of passing steps from short random tests. */
+    private void runRandomTests() {
+        Random random = new Random(1);
+        for (int runRandomTests = 0; runRandomTests < RANDOM_RUNS; runRandomTests++) {
+            Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+            for (int i = 0; i < STEPS_PER_RUN; i++) {
+                List<Op> enabled = Ops.enabled(twin.machine());
+                Op op = enabled.get(random.nextInt(enabled.size()));
+                if (!passes(twin, op)) {
+                    break;
+                }
+                recordPassing(op);
+            }
+        }
+    }
+
+    private List<String> lines(int step) {
+        BitSet only = (BitSet) suspect.clone();
+        only.andNot(some);
+        BitSet missing = (BitSet) all.clone();
+        missing.andNot(suspect);
+        List<String> lines = new ArrayList<>();
+        add(lines, "C that ran at step " + step + (passing ? ", but in no passing step of this kind" : ""), only);
+        add(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
+        return lines;
+    }
+
+    private void add(List<String> lines, String title, BitSet numbers) {
+        if (!numbers.isEmpty()) {
+            lines.add(title);
+            numbers.stream().mapToObj(number -> "  " + compiler.line(number)).forEach(lines::add);
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package dev.pagetwin.checker.csource.wasm;
+
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compiles C to WebAssembly with the host's clang and lld. The linker is run directly, because clang would also run any
+ * {@code wasm-opt} on the PATH, which strips function names.
+ *
+ * @param clang the compiler
+ * @param linker wasm-ld
+ */
+public record Clang(Path clang, Path linker) {
+    private static final List<String> VERSIONS = List.of("-19", "-20", "-21", "-22", "");
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
+    /** Finds a clang with a matching wasm-ld, or throws {@link SourceException}. */
+    public static Clang find() throws SourceException {
+        for (String version : VERSIONS) {
+            Path clang = Subprocess.onPath("clang" + version);
+            Path linker = Subprocess.onPath("wasm-ld" + version);
+            if (clang != null && linker != null && (!version.isEmpty() || isSupported(clang))) {
+                return new Clang(clang, linker);
+            }
+        }
+        throw new SourceException("found no clang with wasm-ld on this machine, expected version 19 or newer: "
+                + "apt-get install clang-19 lld-19");
+    }
+
+    /** Whether a clang is version 19 or newer. */
+    static boolean isSupported(Path clang) {
+        Subprocess.Result result = new Subprocess(List.of(clang.toString(), "-dumpversion"))
+                .run(Path.of(System.getProperty("java.io.tmpdir")), LIMIT);
+        return result.succeeded() && result.out().strip().matches("(19|[2-9]\\d)\\..*");
+    }
+
+    /**
+     * Compiles one file.
+     *
+     * @param source the path, as diagnostics should show it
+     * @param lines instruments the file's lines, or null
+     * @param object the output file; intermediate files go in the same directory
+     */
+    public void compile(Path source, List<String> options, @Nullable LineProbes lines, Path object)
+            throws SourceException {
+        compile(source, source, options, lines, object);
+    }
+
+    /**
+     * Compiles LLVM IR.
+     *
+     * @param source IR written by {@link #translate}
+     * @param named the original C file
+     */
+    public void compile(Path source, Path named, List<String> options, @Nullable LineProbes lines, Path object)
+            throws SourceException {
+        List<String> all = new ArrayList<>(options);
+        all.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
+        if (lines == null) {
+            run(clang, all, object);
+            return;
+        }
+        Path assembly = object.resolveSibling(object.getFileName() + ".s");
+        all.set(all.size() - 4, "-S");
+        all.set(all.size() - 1, assembly.toString());
+        run(clang, all, object);
+        try {
+            int count = (int) Files.readString(named).lines().count();
+            Files.writeString(assembly, lines.mark(Files.readString(assembly), named, count));
+        } catch (IOException e) {
+            throw new SourceException(assembly + ": " + e.getMessage());
+        }
+        List<String> target =
+                options.stream().filter(one -> one.matches("--target=.*|-m.*")).toList();
+        List<String> assemble = new ArrayList<>(target);
+        assemble.addAll(List.of("-c", assembly.toString(), "-o", object.toString()));
+        run(clang, assemble, object);
+    }
+
+    /** Compiles a file to LLVM IR, preserving inline assembly for other architectures. */
+    public void translate(Path source, List<String> options, Path text) throws SourceException {
+        List<String> all = new ArrayList<>(options);
+        all.addAll(List.of("-g", "-S", "-emit-llvm", source.toString(), "-o", text.toString()));
+        run(clang, all, text);
+    }
+
+    /** The included headers that cannot be found, as spelled in the source. */
+    public List<String> missing(Path source, List<String> options, Path scratch) throws SourceException {
+        List<String> all = new ArrayList<>(options);
+        Path list = scratch.resolve("headers");
+        all.addAll(List.of(
+                "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
+        run(clang, all, list);
+        try {
+            return Stream.of(Files.readString(list).split("[\\s\\\\]+"))
+                    .filter(name -> name.endsWith(".h") && !name.startsWith("/"))
+                    .toList();
+        } catch (IOException e) {
+            throw new SourceException(list + ": " + e.getMessage());
+        }
+    }
+
+    /** Links objects. Undefined functions become imports; undefined variables are errors. */
+    public void link(List<Path> objects, List<String> options, Path module) throws SourceException {
+        List<String> all = new ArrayList<>(List.of(
+                "--no-entry", "--stack-first", "--import-undefined", "--fatal-warnings", "--export=__stack_pointer"));
+        all.addAll(options);
+        objects.forEach(object -> all.add(object.toString()));
+        all.addAll(List.of("-o", module.toString()));
+        run(linker, all, module);
+    }
+
+    private static void run(Path program, List<String> options, Path made) throws SourceException {
+        List<String> command = new ArrayList<>(List.of(program.toString()));
+        command.addAll(options);
+        Subprocess.Result result = new Subprocess(command)
+                .run(Path.of(String.valueOf(made.toAbsolutePath().getParent())), LIMIT);
+        if (!result.succeeded()) {
+            List<String> lines = result.err().lines().toList();
+            throw new SourceException(lines.isEmpty() ? List.of(program + ": " + result.errorLine()) : lines);
+        }
+    }
+}

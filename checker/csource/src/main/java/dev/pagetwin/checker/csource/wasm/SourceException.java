@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.csource.wasm;
+
+import java.util.List;
+
+/** The C source cannot be compiled, or no compiler is installed. Carries the diagnostics. */
+public final class SourceException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final transient List<String> lines;
+    private final boolean limit;
+
+    public SourceException(String line) {
+        this(List.of(line));
+    }
+
+    public SourceException(List<String> lines) {
+        this(lines, false);
+    }
+
+    public SourceException(List<String> lines, boolean limit) {
+        super(String.join("\n", lines));
+        this.lines = List.copyOf(lines);
+        this.limit = limit;
+    }
+
+    /** Whether the cause is a limit of pagetwin rather than an error in the input. */
+    public boolean isLimit() {
+        return limit;
+    }
+
+    /** The diagnostics, one per line. */
+    public List<String> lines() {
+        return lines;
+    }
+}

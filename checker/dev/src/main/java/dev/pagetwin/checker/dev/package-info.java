@@ -1,2 +1,0 @@
-/** The maintainers' tools of {@code pagetwin-dev}. */
-package dev.pagetwin.checker.dev;

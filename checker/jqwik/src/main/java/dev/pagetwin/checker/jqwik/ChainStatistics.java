@@ -1,0 +1,93 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.twin.Observer;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import net.jqwik.api.statistics.Statistics;
+import net.jqwik.api.statistics.StatisticsCollector;
+import net.jqwik.api.statistics.StatisticsCoverage;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Tells jqwik's statistics what the chains of one property have tested, and its coverage check what they should have.
+ *
+ * <p>A label is created only with its first value. If one stays empty, jqwik throws while it prints the statistics, and
+ * that replaces the property's own failure.
+ */
+final class ChainStatistics implements Observer {
+    /** Those of the property that this thread runs. A chain from {@code sample()} may run outside a property. */
+    static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
+
+    private static final String REJECTED = "(rejected)";
+
+    private final Set<String> presets = new LinkedHashSet<>();
+    private final Set<String> operations = new LinkedHashSet<>();
+    private boolean drawn;
+    private boolean started;
+    private @Nullable StatisticsCollector steps;
+
+    /** Requires a chain in the preset, and an effect of each of its operations. */
+    void require(Operations required) {
+        presets.add(required.preset().name());
+        required.kinds().forEach(kind -> operations.add(kind.name()));
+    }
+
+    void chainDrawn() {
+        drawn = true;
+    }
+
+    /** Whether the property got chains and ran none. */
+    boolean ranNoChain() {
+        return drawn && !started;
+    }
+
+    /** Counts a chain, and returns the observer that counts its steps. */
+    Observer start(Preset preset) {
+        StatisticsCollector chains = Statistics.label(LockstepChains.PRESETS).collect(preset.name());
+        if (!started) {
+            started = true;
+            chains.coverage(coverage -> check(coverage, presets, "presets in which no chain ran"));
+        }
+        return this;
+    }
+
+    @Override
+    public void stepped(Machine before, Op op, Result result) {
+        StatisticsCollector collector = steps;
+        if (collector == null) {
+            collector = Statistics.label(LockstepChains.OPERATIONS);
+            collector.coverage(this::checkOperations);
+            steps = collector;
+        }
+        collector.collect(
+                result instanceof Result.Rejected ? REJECTED : Ops.kindOf(op).name());
+    }
+
+    private void checkOperations(StatisticsCoverage coverage) {
+        coverage.check(REJECTED).count((rejected, all) -> {
+            if (rejected.equals(all)) {
+                throw new AssertionError("the specification rejected every step; allow more operations");
+            }
+        });
+        check(coverage, operations, "operations that never took effect");
+    }
+
+    private static void check(StatisticsCoverage coverage, Set<String> names, String problem) {
+        List<String> missing = new ArrayList<>();
+        names.forEach(name -> coverage.check(name).count(count -> {
+            if (count == 0) {
+                missing.add(name);
+            }
+        }));
+        if (!missing.isEmpty()) {
+            throw new AssertionError(problem + ": " + String.join(", ", missing));
+        }
+    }
+}

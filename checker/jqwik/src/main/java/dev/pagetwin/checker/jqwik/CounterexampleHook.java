@@ -1,0 +1,106 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.RandomSearch;
+import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Op;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Finishes a divergence that jqwik has shrunk: minimises it, writes the counterexample, and names the file in the
+ * property's failure. Also fails a property that runs none of its chains.
+ * jqwik loads this class as a service, so a test need not name it.
+ */
+public final class CounterexampleHook implements AroundPropertyHook {
+    @Override
+    public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+        ChainStatistics statistics = new ChainStatistics();
+        ChainStatistics.CURRENT.set(statistics);
+        PropertyExecutionResult result = property.executeAndFinally(ChainStatistics.CURRENT::remove);
+        if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL && statistics.ranNoChain()) {
+            return result.mapToFailed("no step ran; call run() on the chain, in the property's thread");
+        }
+        Throwable thrown = result.throwable().orElse(null);
+        DivergenceError error = divergenceIn(thrown);
+        if (thrown == null || error == null) {
+            return result;
+        }
+        String name = context.containerClass().getName() + "."
+                + context.targetMethod().getName();
+        AssertionError finished =
+                finish(error, name, Long.parseLong(result.seed().orElseThrow()));
+        if (thrown != error) {
+            finished.addSuppressed(thrown);
+        }
+        return result.mapToFailed(finished);
+    }
+
+    private static @Nullable DivergenceError divergenceIn(@Nullable Throwable thrown) {
+        Set<Throwable> seen = new HashSet<>();
+        for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
+            if (cause instanceof DivergenceError error) {
+                return error;
+            }
+        }
+        return null;
+    }
+
+    private static AssertionError finish(DivergenceError error, String name, long seed) {
+        Scenario s = error.scenario;
+        FailureIdentity failure = FailureIdentity.of(error.divergence);
+        try {
+            if (!repeats(s, error.ops, failure)) {
+                return notRepeated(error);
+            }
+            Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
+            RandomSearch.Found found = new RandomSearch.Found(s.preset(), error.ops, error.divergence);
+            Counterexample cex = new Hunt(seed, progress).chain(s.design(), s.compare(), found, s.allowed());
+            return repeats(s, cex.ops(), failure)
+                    ? FailureReport.write(cex, s.design(), s.reports(), name)
+                    : notRepeated(error);
+        } catch (DesignException | RuntimeException e) {
+            // The divergence matters more than its file.
+            return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
+        }
+    }
+
+    /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
+    private static boolean repeats(Scenario s, List<Op> ops, FailureIdentity failure) throws DesignException {
+        Design fresh = s.design() instanceof UserDesign own
+                ? UserDesign.load(own.className(), FailureReport.classpath(own))
+                : s.design();
+        return failure.keeps(
+                Twin.run(s.preset().bounds(), fresh, s.compare(), ops).divergence());
+    }
+
+    private static AssertionError notRepeated(DivergenceError error) {
+        return new AssertionError(
+                error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
+                        + " Does the design have static state, or does the property step the twin itself?",
+                error);
+    }
+
+    @Override
+    public PropagationMode propagateTo() {
+        return PropagationMode.ALL_DESCENDANTS;
+    }
+
+    /** Runs inside the user's hooks, so that they see the finished failure. */
+    @Override
+    public int aroundPropertyProximity() {
+        return 100;
+    }
+}

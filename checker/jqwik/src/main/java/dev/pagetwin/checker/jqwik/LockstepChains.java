@@ -1,0 +1,270 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.design.UserDesign;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.EdgeCases;
+import net.jqwik.api.RandomGenerator;
+import net.jqwik.api.state.ActionChain;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * jqwik chains of mm operations. Running a chain applies each operation to the specification and to a design, compares
+ * the two, and checks every invariant.
+ *
+ * <pre>
+ * &#64;Property
+ * void keepsTags(&#64;ForAll("chains") ActionChain&lt;Twin&gt; chain) { chain.run(); }
+ *
+ * &#64;Provide
+ * Arbitrary&lt;ActionChain&lt;Twin&gt;&gt; chains() { return LockstepChains.of(MyTags.class, "tiny"); }
+ * </pre>
+ *
+ * <p>jqwik shrinks a divergence and pagetwin minimises the result. The property's failure names a counterexample file
+ * and the command that replays it. {@link ActionChain#withInvariant} adds an invariant of your own. jqwik shrinks its
+ * failure too, but no file is written, since {@code pagetwin replay} does not know that invariant.
+ *
+ * <p>Instances are immutable: each option returns a copy.
+ */
+public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
+    /** The label of the jqwik statistics that count steps: by operation if they took effect, else as "(rejected)". */
+    public static final String OPERATIONS = "operations";
+
+    /** The label of the jqwik statistics that count chains by preset. */
+    public static final String PRESETS = "presets";
+
+    private final Design design;
+    private final List<Preset> presets;
+    private Predicate<Op> allowed = op -> true;
+    private Compare compare = Compare.STATE;
+    private Path reports = FailureReport.DEFAULT_DIRECTORY;
+    private int maxSteps = 150;
+    private boolean fullCoverage;
+    private @Nullable List<Operations> operations;
+
+    private LockstepChains(Design design, List<Preset> presets) {
+        this.design = design;
+        this.presets = presets;
+    }
+
+    /**
+     * Chains for your architecture hooks, under the reference's core mm code.
+     *
+     * @param design a public class with a public constructor without arguments
+     * @param presets names from {@code pagetwin list presets}, or families such as {@code tiny}
+     * @throws BadInput if the design cannot be created, or a preset is unknown, or there is none
+     */
+    public static LockstepChains of(Class<? extends ArchHooks> design, String... presets) {
+        return of(load(design), presetsNamed(List.of(presets)));
+    }
+
+    /**
+     * Chains for a built-in design.
+     *
+     * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
+     * @throws BadInput if the design or a preset is unknown, or there is no preset
+     */
+    public static LockstepChains of(String design, String... presets) {
+        Design named = Designs.named(design);
+        if (named == null) {
+            List<String> names = Designs.ALL.stream().map(Design::name).toList();
+            throw BadInput.unknown("design", design, "a built-in design", names, "list designs");
+        }
+        return of(named, presetsNamed(List.of(presets)));
+    }
+
+    /**
+     * Chains for any design. Each chain runs in one of the presets, which jqwik chooses.
+     *
+     * @throws BadInput if there is no preset
+     */
+    public static LockstepChains of(Design design, List<Preset> presets) {
+        requireSome(presets);
+        return new LockstepChains(
+                design,
+                presets.stream()
+                        .map(preset -> PairModelSource.fitting(preset, design))
+                        .toList());
+    }
+
+    /**
+     * Uses only these operations.
+     *
+     * @param names operations such as {@code reclaim.unmap}, or kernel paths such as {@code reclaim} for all their steps
+     * @throws BadInput if a name is unknown, or none of the presets has it
+     */
+    public LockstepChains only(String... names) {
+        for (String name : names) {
+            Set<OpKind> kinds = kindsNamed(name);
+            if (operations().stream().flatMap(ops -> ops.kinds().stream()).noneMatch(kinds::contains)) {
+                throw new BadInput("operation: found '" + name
+                        + "', expected one that the presets and earlier restrictions allow");
+            }
+        }
+        Set<OpKind> kinds = kindsNamed(names);
+        return where(op -> kinds.contains(Ops.kindOf(op)));
+    }
+
+    /**
+     * Leaves out these operations or kernel paths, named as for {@link #only}.
+     *
+     * @throws BadInput if a name is unknown
+     */
+    public LockstepChains without(String... names) {
+        Set<OpKind> kinds = kindsNamed(names);
+        return where(op -> !kinds.contains(Ops.kindOf(op)));
+    }
+
+    /** Uses only the operations that match, such as {@code op -> !(op instanceof Mmap mmap) || mmap.mte()}. */
+    public LockstepChains where(Predicate<Op> condition) {
+        LockstepChains copy = copy();
+        copy.allowed = allowed.and(condition);
+        return copy;
+    }
+
+    /**
+     * Limits the length of a chain; the default is 150 steps. A chain has at least a quarter of the limit.
+     *
+     * @throws BadInput if {@code steps} is not positive
+     */
+    public LockstepChains withMaxSteps(int steps) {
+        if (steps < 1) {
+            throw new BadInput("withMaxSteps: found " + steps + ", expected at least 1");
+        }
+        LockstepChains copy = copy();
+        copy.maxSteps = steps;
+        return copy;
+    }
+
+    /**
+     * Makes jqwik's coverage check fail the property if an operation never took effect, or a preset got no chain.
+     * Without this, it fails only if no step at all took effect. jqwik counts all chains of a property together.
+     */
+    public LockstepChains withFullCoverage() {
+        LockstepChains copy = copy();
+        copy.fullCoverage = true;
+        return copy;
+    }
+
+    /** Compares whole states, which is the default, or only the results that a program sees. */
+    public LockstepChains comparing(Compare what) {
+        LockstepChains copy = copy();
+        copy.compare = what;
+        return copy;
+    }
+
+    /** Writes the counterexample and its HTML report to this directory; the default is {@code target/pagetwin}. */
+    public LockstepChains reportingTo(Path directory) {
+        LockstepChains copy = copy();
+        copy.reports = directory;
+        return copy;
+    }
+
+    private LockstepChains copy() {
+        LockstepChains copy = new LockstepChains(design, presets);
+        copy.allowed = allowed;
+        copy.compare = compare;
+        copy.reports = reports;
+        copy.maxSteps = maxSteps;
+        copy.fullCoverage = fullCoverage;
+        return copy;
+    }
+
+    /** @throws BadInput if the restrictions leave a preset without operations */
+    @Override
+    public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
+        RandomGenerator<Operations> anyPreset = Arbitraries.of(operations()).generator(genSize);
+        ChainStatistics statistics = ChainStatistics.CURRENT.get();
+        if (fullCoverage && statistics != null) {
+            operations().forEach(statistics::require);
+        }
+        return random -> {
+            if (statistics != null) {
+                statistics.chainDrawn();
+            }
+            Operations chosen = anyPreset.next(random).value();
+            Scenario scenario = new Scenario(design, chosen.preset(), compare, allowed, reports);
+            List<Op> generated = chosen.chain(random, maxSteps);
+            AtomicReference<@Nullable Object> firstFailure = new AtomicReference<>();
+            return new ShrinkableSteps(generated)
+                    .map(ops -> new TwinChain(scenario, ops, ops != generated, firstFailure));
+        };
+    }
+
+    @Override
+    public EdgeCases<ActionChain<Twin>> edgeCases(int maxEdgeCases) {
+        return EdgeCases.none();
+    }
+
+    private List<Operations> operations() {
+        List<Operations> all = operations;
+        if (all == null) {
+            all = presets.stream()
+                    .map(preset -> new Operations(preset, allowed))
+                    .toList();
+            operations = all;
+        }
+        return all;
+    }
+
+    static Design load(Class<? extends ArchHooks> design) {
+        try {
+            return UserDesign.of(design);
+        } catch (DesignException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static void requireSome(List<?> presets) {
+        if (presets.isEmpty()) {
+            throw new BadInput("presets: found none, expected at least one; see pagetwin list presets");
+        }
+    }
+
+    static List<Preset> presetsNamed(List<String> names) {
+        requireSome(names);
+        List<Preset> presets = new ArrayList<>();
+        for (String name : names) {
+            if (!presets.addAll(Presets.family(name))) {
+                List<String> known = Presets.ALL.stream().map(Preset::name).toList();
+                throw BadInput.unknown("preset", name, "a preset or a family", known, "list presets");
+            }
+        }
+        return presets.stream().distinct().toList();
+    }
+
+    private static Set<OpKind> kindsNamed(String... names) {
+        Set<OpKind> kinds = new HashSet<>();
+        for (String name : names) {
+            List<OpKind> named = Ops.KINDS.stream()
+                    .filter(kind -> kind.name().equals(name) || kind.path().equals(name))
+                    .toList();
+            if (named.isEmpty()) {
+                List<String> known = Ops.KINDS.stream().map(OpKind::name).toList();
+                throw BadInput.unknown("operation", name, "an operation or a kernel path", known, "list operations");
+            }
+            kinds.addAll(named);
+        }
+        return kinds;
+    }
+}

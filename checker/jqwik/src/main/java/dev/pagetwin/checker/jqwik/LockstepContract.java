@@ -1,0 +1,136 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.pair.Exploration;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
+import net.jqwik.api.state.ActionChain;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * A base class for testing a design against the specification: extend it and implement {@link #design}. A failure
+ * prints the shortest run found and writes its counterexample file and HTML report to {@link #reports}.
+ */
+@PropertyDefaults(tries = 2_000)
+public abstract class LockstepContract {
+    private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
+
+    /** The design, a class with a public constructor without arguments. */
+    protected abstract Class<? extends ArchHooks> design();
+
+    /** The presets or families of presets to search; see {@code pagetwin list presets}. */
+    protected List<String> presets() {
+        return List.of("tiny");
+    }
+
+    /**
+     * The directory with counterexamples of fixed bugs. If the default one is missing, their replay is reported as
+     * skipped; any other missing directory, or one without counterexamples, fails.
+     */
+    protected Path counterexamples() {
+        return DEFAULT_COUNTEREXAMPLES;
+    }
+
+    /** The output directory for counterexample files and HTML reports. */
+    protected Path reports() {
+        return FailureReport.DEFAULT_DIRECTORY;
+    }
+
+    /** The chains of {@link #randomRunsAgree}. To restrict them, override it and start from {@code super.chains()}. */
+    protected LockstepChains chains() {
+        return LockstepChains.of(design(), presets().toArray(String[]::new)).reportingTo(reports());
+    }
+
+    /** The design agrees with the specification on jqwik's chains of operations. */
+    @Property
+    public void randomRunsAgree(@ForAll("anyChain") ActionChain<Twin> chain) {
+        chain.run();
+    }
+
+    /** The design agrees with the specification in every reachable state. Skipped unless it supports snapshots. */
+    @Example
+    public void everyStateAgrees() throws IOException {
+        Design made = LockstepChains.load(design());
+        for (Preset preset : LockstepChains.presetsNamed(presets())) {
+            explore(made, PairModelSource.fitting(preset, made));
+        }
+    }
+
+    private void explore(Design made, Preset preset) throws IOException {
+        if (!made.boot(preset.bounds()).canSnapshot()) {
+            throw new TestAbortedException(made.name() + " cannot save its state: see ArchHooks.canSave");
+        }
+        Heartbeat progress = Heartbeat.start("exploring " + preset.name());
+        ExplorationResult all = Exploration.of(
+                Question.all(preset, made, false), Options.defaults().withStop(progress));
+        List<Op> failing = all.failing();
+        if (failing != null) {
+            Counterexample cex = Hunt.shortest(made, null, preset, failing);
+            throw FailureReport.write(cex, made, reports(), getClass().getName() + ".everyStateAgrees");
+        }
+        if (!all.isExhausted()) {
+            throw new AssertionError(
+                    preset.name() + " was not exhausted: " + all.outcome().reason());
+        }
+    }
+
+    /** The design passes the counterexamples of all fixed bugs. */
+    @Example
+    public void fixedCounterexamplesPass() throws IOException, CexException {
+        Design made = LockstepChains.load(design());
+        for (Path file : counterexampleFiles(counterexamples())) {
+            Counterexample cex = Counterexamples.load(file);
+            Divergence divergence =
+                    Twin.run(cex.bounds(), made, cex.compare(), cex.ops()).divergence();
+            if (divergence != null) {
+                throw new AssertionError(file + ": " + made.name() + " " + divergence.tree());
+            }
+        }
+    }
+
+    private static List<Path> counterexampleFiles(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            if (directory.equals(DEFAULT_COUNTEREXAMPLES)) {
+                throw new TestAbortedException(directory + ": no such directory, nothing to replay");
+            }
+            throw new AssertionError(directory + ": found no directory, expected one with counterexamples");
+        }
+        try (Stream<Path> all = Files.walk(directory)) {
+            List<Path> files = all.filter(f -> f.toString().endsWith(Counterexamples.ENDING))
+                    .sorted()
+                    .toList();
+            if (files.isEmpty()) {
+                throw new AssertionError(directory + ": found no .cex file, expected at least one");
+            }
+            return files;
+        }
+    }
+
+    /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */
+    @Provide
+    protected final Arbitrary<ActionChain<Twin>> anyChain() {
+        return chains();
+    }
+}

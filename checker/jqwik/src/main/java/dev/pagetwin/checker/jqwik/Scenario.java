@@ -1,0 +1,16 @@
+package dev.pagetwin.checker.jqwik;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+
+/**
+ * What a chain runs on, and how its failure is reported.
+ *
+ * @param allowed the user's restriction of the operations, which shrinking obeys too
+ * @param reports the directory for the counterexample
+ */
+record Scenario(Design design, Preset preset, Compare compare, Predicate<Op> allowed, Path reports) {}

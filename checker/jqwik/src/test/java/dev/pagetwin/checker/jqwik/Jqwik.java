@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.jqwik;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.reporting.ReportEntry;
+import org.junit.platform.launcher.EngineFilter;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/** Runs one property on jqwik's engine, as a user's build would. */
+public final class Jqwik {
+    private Jqwik() {}
+
+    /** Why a property failed or was skipped, or null if it passed, and all that jqwik reported. */
+    public record Result(boolean skipped, String failure, String report) {}
+
+    /** Runs the public method of that name. jqwik remembers a failure in {@code directory}. */
+    public static Result run(Class<?> test, String property, Path directory) {
+        Method method = Stream.of(test.getMethods())
+                .filter(one -> one.getName().equals(property))
+                .findFirst()
+                .orElseThrow();
+        List<TestExecutionResult> results = new ArrayList<>();
+        StringBuilder report = new StringBuilder();
+        TestExecutionListener listener = new TestExecutionListener() {
+            @Override
+            public void executionFinished(TestIdentifier id, TestExecutionResult result) {
+                if (id.isTest()) {
+                    results.add(result);
+                }
+            }
+
+            @Override
+            public void reportingEntryPublished(TestIdentifier id, ReportEntry entry) {
+                entry.getKeyValuePairs().forEach((key, value) -> report.append(key + value + "\n"));
+            }
+        };
+        var request = LauncherDiscoveryRequestBuilder.request()
+                .selectors(DiscoverySelectors.selectMethod(test, method))
+                .filters(EngineFilter.includeEngines("jqwik"))
+                .configurationParameter(
+                        "jqwik.database", directory.resolve("jqwik-database").toString())
+                .configurationParameter("jqwik.reporting.usejunitplatform", "true")
+                .configurationParameter("jqwik.reporting.onlyfailures", "false")
+                // The result must not depend on the machine's load.
+                .configurationParameter("jqwik.shrinking.bounded.seconds", "600")
+                .build();
+        LauncherFactory.create().execute(request, listener);
+        assertThat(results).hasSize(1);
+        return new Result(
+                results.get(0).getStatus() == TestExecutionResult.Status.ABORTED,
+                results.get(0).getThrowable().map(e -> "" + e.getMessage()).orElse(null),
+                report.toString());
+    }
+}

@@ -1,0 +1,274 @@
+package dev.pagetwin.checker.jqwik;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.cex.Replay;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.preset.Presets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.state.ActionChain;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the author of a property sees. */
+class LockstepChainsTest {
+    private static final String BUG = "free-keeps-flag";
+    private static final Design BUGGY = SeededBugs.named(BUG).design();
+    private static final String PRESET = SeededBugs.named(BUG).preset();
+
+    @TempDir
+    private Path temp;
+
+    /** The steps of each chain that jqwik has passed to the property. */
+    private final List<List<String>> tried = new ArrayList<>();
+
+    /** A user's test, whose chains and body each case sets. */
+    static class Properties {
+        static LockstepChains chains;
+        static Consumer<ActionChain<Twin>> body;
+
+        @Property(seed = "-7000000000000000001", tries = 30)
+        public void fixedSeed(@ForAll("chains") ActionChain<Twin> chain) {
+            body.accept(chain);
+        }
+
+        @Property(tries = 100)
+        public void randomSeed(@ForAll("chains") ActionChain<Twin> chain) {
+            body.accept(chain);
+        }
+
+        @Provide
+        Arbitrary<ActionChain<Twin>> chains() {
+            return chains;
+        }
+    }
+
+    private Jqwik.Result run(LockstepChains chains) {
+        return run("fixedSeed", chains, ActionChain::run);
+    }
+
+    private Jqwik.Result run(String property, LockstepChains chains, Consumer<ActionChain<Twin>> body) {
+        tried.clear();
+        Properties.chains = chains.reportingTo(temp.resolve("out"));
+        Properties.body = chain -> {
+            tried.add(chain.transformations());
+            body.accept(chain);
+        };
+        return Jqwik.run(Properties.class, property, temp);
+    }
+
+    private static LockstepChains buggy(String preset) {
+        return LockstepChains.of(BUGGY, List.of(Presets.get(preset)));
+    }
+
+    private Path file() {
+        return temp.resolve("out").resolve(Properties.class.getName() + ".fixedSeed.cex");
+    }
+
+    @Test
+    void aDivergenceIsShrunkMinimisedAndWritten() throws Exception {
+        Jqwik.Result result = run(buggy(PRESET + "@linux-6.12"));
+        assertThat(result.report()).contains("Shrunk Sample", "seed = -7000000000000000001");
+        assertThat(result.failure()).contains("pagetwin replay '" + file() + "'");
+        CexFile file = Counterexamples.read(file());
+        assertThat(file.counterexample().bug()).isEqualTo(BUG);
+        assertThat(file.counterexample().steps()).hasSize(SeededBugs.named(BUG).shortest());
+        assertThat(file.counterexample().minimal().from()).as("after jqwik").isLessThan(15);
+        assertThat(new Replay(Twin::run).findings(file, BUGGY, Designs.reference()))
+                .isEmpty();
+    }
+
+    @Test
+    void theNextRunStartsWithTheShrunkChainAlsoAfterTheFix() {
+        Jqwik.Result first = run("randomSeed", buggy(PRESET), ActionChain::run);
+        Jqwik.Result second = run("randomSeed", buggy(PRESET), ActionChain::run);
+        List<String> shrunk = tried.get(0);
+        assertThat(first.report()).containsSubsequence("Shrunk Sample", shrunk.toString(), "Original Sample");
+        assertThat(second.report()).contains("tries = 1 ");
+        assertThat(second.failure()).isNotNull().isEqualTo(first.failure());
+        assertThat(run("randomSeed", LockstepChains.of("mte", PRESET), ActionChain::run)
+                        .failure())
+                .isNull();
+        assertThat(tried.get(0)).isEqualTo(shrunk);
+    }
+
+    @Test
+    void theSeedDecidesTheChainsAndTriesTheirNumber() {
+        LockstepChains chains =
+                LockstepChains.of("mte", "tiny-swap", "tiny-fork").withMaxSteps(20);
+        Jqwik.Result result = run(chains);
+        assertThat(result.failure()).isNull();
+        int steps = tried.stream().mapToInt(List::size).sum();
+        assertThat(result.report()).contains("(30) presets", "tiny-fork", "(" + steps + ") operations", "(rejected)");
+        List<List<String>> first = List.copyOf(tried);
+        assertThat(first).hasSize(30).doesNotHaveDuplicates().allMatch(chain -> chain.size() <= 20);
+        run(chains);
+        assertThat(tried).isEqualTo(first);
+    }
+
+    @Test
+    void operationsCanBeRestricted() {
+        run(LockstepChains.of("mte", "tiny-sync")
+                .only("mmap", "fault", "reclaim")
+                .without("reclaim.drop", "reclaim.isolate", "reclaim.putback")
+                .where(op -> !(op instanceof Mmap mmap) || mmap.mte()));
+        assertThat(tried.stream().flatMap(List::stream))
+                .noneMatch(step -> step.contains("mte=no"))
+                .map(step -> step.split(" ")[0])
+                .containsOnly("mmap", "fault", "reclaim.add-to-swap", "reclaim.unmap", "reclaim.writeback");
+    }
+
+    @Test
+    void theCounterexampleObeysTheRestriction() throws Exception {
+        // The minimiser would rename the only page frame to p0.
+        run(buggy(PRESET).where(op -> !OpText.of(op).contains("p0")));
+        assertThat(Counterexamples.load(file()).ops())
+                .map(OpText::of)
+                .anyMatch(step -> step.contains("p1"))
+                .noneMatch(step -> step.contains("p0"));
+    }
+
+    @Test
+    void anInvariantOfTheUserIsCheckedAndShrunk() {
+        Consumer<Twin> noFolios =
+                twin -> assertThat(twin.machine().folios().size()).isZero();
+        Jqwik.Result result = run(
+                "fixedSeed",
+                LockstepChains.of("mte", "tiny-swap"),
+                chain -> chain.withInvariant("no folios", noFolios).run());
+        assertThat(result.failure())
+                .startsWith("invariant 'no folios' fails after 2 steps in tiny-swap: [mmap ")
+                .contains(", fault ");
+        assertThat(file()).doesNotExist();
+    }
+
+    @Test
+    void shrinkingKeepsTheFailure() {
+        // This design has several bugs.
+        var chains = LockstepChains.of("adi", "tiny-adi").generator(1);
+        Random random = new Random(1);
+        int otherFailures = 0;
+        for (int i = 0; i < 10; i++) {
+            var generated = chains.next(random);
+            DivergenceError first = catchThrowableOfType(DivergenceError.class, generated.value()::run);
+            for (var candidate :
+                    generated.shrink().limit(first == null ? 0 : 30).toList()) {
+                ActionChain<Twin> chain = candidate.value();
+                DivergenceError error = catchThrowableOfType(DivergenceError.class, chain::run);
+                if (error != null) {
+                    assertThat(FailureIdentity.of(error.divergence)).isEqualTo(FailureIdentity.of(first.divergence));
+                } else if (chain.running() == ActionChain.RunningState.FAILED) {
+                    otherFailures++;
+                }
+            }
+        }
+        assertThat(otherFailures).isPositive();
+    }
+
+    @Test
+    void theCoverageCheckNamesWhatWasNotTested() {
+        LockstepChains withoutSwapoff = LockstepChains.of("mte", "tiny-unuse")
+                .only("mmap", "fault", "unuse")
+                .withMaxSteps(10);
+        assertThat(run(withoutSwapoff).failure()).isNull();
+        assertThat(run(withoutSwapoff.withFullCoverage()).failure())
+                .isEqualTo("operations that never took effect: unuse");
+        assertThat(run(withoutSwapoff.without("unuse").withFullCoverage()).failure())
+                .isNull();
+        assertThat(run(withoutSwapoff.only("unuse")).failure()).contains("rejected every step");
+        assertThat(run(LockstepChains.of("mte", "tiny").withMaxSteps(4).withFullCoverage())
+                        .failure())
+                .startsWith("presets in which no chain ran: tiny-");
+    }
+
+    @Test
+    void aFailureIsShownEvenIfItsFileCannotBeWritten() throws Exception {
+        Files.createFile(temp.resolve("out"));
+        assertThat(run(buggy(PRESET)).failure()).contains("at step", "cannot write to", "mmap");
+    }
+
+    @Test
+    void aFailureThatDoesNotRepeatGetsNoFile() {
+        // The property's own step is not part of the chain.
+        var mmap = Presets.get(PRESET).alphabet().get(0).stream()
+                .filter(op -> ((Mmap) op).mte())
+                .findFirst()
+                .orElseThrow();
+        Jqwik.Result result = run(
+                "fixedSeed",
+                buggy(PRESET).without("mmap"),
+                chain -> chain.peek(twin -> twin.step(mmap)).run());
+        assertThat(result.failure()).contains("no counterexample was written");
+        assertThat(file()).doesNotExist();
+    }
+
+    @Test
+    void aWrappedDivergenceGetsItsFile() {
+        run("fixedSeed", buggy(PRESET), chain -> {
+            try {
+                chain.run();
+            } catch (AssertionError e) {
+                throw new IllegalStateException("the user's context", e);
+            }
+        });
+        assertThat(file()).exists();
+    }
+
+    @Test
+    void aPropertyThatRunsNoChainFails() {
+        assertThat(run("fixedSeed", buggy(PRESET), chain -> {}).failure()).startsWith("no step ran");
+    }
+
+    @Test
+    void aFailureBeforeTheFirstStepIsReported() {
+        Consumer<Twin> never = twin -> assertThat(twin).isNull();
+        assertThat(run(
+                                "fixedSeed",
+                                buggy(PRESET),
+                                chain -> chain.withInvariant(never).run())
+                        .failure())
+                .startsWith("invariant 1 fails after 0 steps");
+    }
+
+    @Test
+    void aSampleRunsOutsideAProperty() {
+        ActionChain<Twin> chain = LockstepChains.of("mte", "tiny-swap").sample();
+        assertThat(chain.running()).isEqualTo(ActionChain.RunningState.NOT_RUN);
+        List<Twin> seen = new ArrayList<>();
+        Twin last = chain.peek(seen::add).run();
+        assertThat(chain.finalState()).containsSame(last);
+        assertThat(chain.running()).isEqualTo(ActionChain.RunningState.SUCCEEDED);
+        assertThat(seen).hasSize(chain.transformers().size() + 1);
+    }
+
+    @Test
+    void badInputGetsOneLine() {
+        LockstepChains chains = LockstepChains.of("mte", "tiny-swap");
+        assertThatThrownBy(() -> LockstepChains.of("mte", "tiny-swop")).hasMessageContaining("did you mean tiny-swap?");
+        assertThatThrownBy(() -> LockstepChains.of("mte")).hasMessageStartingWith("presets: found none");
+        assertThatThrownBy(() -> LockstepChains.of("mtx", "tiny")).hasMessageContaining("did you mean mte?");
+        assertThatThrownBy(() -> chains.without("forc")).hasMessageContaining("did you mean fork?");
+        assertThatThrownBy(() -> chains.only("mmap", "fork")).hasMessageContaining("found 'fork'");
+        assertThatThrownBy(() -> chains.withMaxSteps(0)).hasMessageContaining("found 0");
+        assertThat(run(chains.only()).failure()).startsWith("preset tiny-swap: found no allowed operation");
+    }
+}

@@ -1,2 +1,0 @@
-/** A search beyond one process: saved to disk, or spread over a cluster. */
-package dev.pagetwin.checker.kernel.campaign;

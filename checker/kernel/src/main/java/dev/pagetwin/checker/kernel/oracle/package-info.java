@@ -1,2 +1,0 @@
-/** Runs programs on a kernel, and checks results, page tables, console and leaks. */
-package dev.pagetwin.checker.kernel.oracle;

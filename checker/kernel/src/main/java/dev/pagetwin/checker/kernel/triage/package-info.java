@@ -1,2 +1,0 @@
-/** Confirms and shrinks a failure, and decides whether it is new. */
-package dev.pagetwin.checker.kernel.triage;

@@ -1,0 +1,69 @@
+package dev.pagetwin.checker.linux.cex;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.Mail;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds a kernel counterexample in a file or a mail: encoded, quoted, rewrapped or with inline replies. */
+public final class KernelMail {
+    private static final Pattern FIRST = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex syscalls \\d+\\s*");
+    private static final Pattern START = Pattern.compile(
+            "---|\\|.*|(kernel|pagesize|replay|oracle|failure|call|message|amount|value)  .*| *setup\\b.*| *\\d+  .*");
+
+    private KernelMail() {}
+
+    /**
+     * The first kernel counterexample, or null if there is none or the input is too long for one.
+     *
+     * @throws BadInput if it is malformed
+     */
+    public static @Nullable KernelCex find(String name, byte[] bytes) {
+        if (bytes.length > Counterexamples.MAX_BYTES) {
+            return null;
+        }
+        String plain = new String(bytes, StandardCharsets.UTF_8);
+        if (KernelCex.recognizes(plain)) {
+            return KernelCex.parse(name, plain);
+        }
+        for (String text : Mail.decodings(bytes)) {
+            List<String> rows =
+                    text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
+            for (int i = 0; i < rows.size(); i++) {
+                Matcher first = FIRST.matcher(rows.get(i));
+                if (first.matches()) {
+                    return unquote(name, rows, i, String.valueOf(first.group(1)));
+                }
+            }
+        }
+        return null;
+    }
+
+    private static KernelCex unquote(String name, List<String> rows, int first, String quote) {
+        List<String> lines = new ArrayList<>();
+        List<Integer> numbers = new ArrayList<>();
+        boolean complete = false;
+        for (int i = first; i < rows.size(); i++) {
+            String line = rows.get(i).startsWith(quote)
+                    ? rows.get(i).substring(quote.length()).stripTrailing()
+                    : "";
+            if (complete && line.matches("-*|`+")) {
+                break;
+            }
+            if (lines.isEmpty() || START.matcher(line).matches()) {
+                lines.add(line);
+                numbers.add(i + 1);
+                complete |= line.startsWith("message");
+            } else if (!line.isEmpty()) {
+                lines.add(lines.remove(lines.size() - 1) + " " + line.strip());
+            }
+        }
+        numbers.add(rows.size() + 1);
+        return KernelCex.parse(name, lines, line -> numbers.get(Math.min(line, numbers.size()) - 1));
+    }
+}

@@ -1,0 +1,57 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A kernel's vmlinux with types and variables for some files, and the sources that it was built from. Ordinary builds
+ * have only line tables, which makes them faster.
+ */
+public record DebugInfo(Build kernel, Path directory) {
+    /** A SHA-1 of vmlinux, debug information included. */
+    private static final int BUILD_ID_BYTES = 20;
+
+    /** The commands that load it into gdb. A series is untrusted, so no script in its vmlinux may run. */
+    public List<String> gdbCommands() {
+        return List.of(
+                "set auto-load no",
+                "set substitute-path " + kernel.sourceRoot() + " " + directory.resolve("source"),
+                "file " + directory.resolve("vmlinux"));
+    }
+
+    /** Fills the directory from objects that were compiled again. */
+    void keep(Path objects, Snapshot sources) throws IOException {
+        if (!sameCode(kernel.imageBytes(), Files.readAllBytes(objects.resolve(Make.IMAGE)))) {
+            throw new Unsupported("--gdb: the compiler makes other code with -g, so gdb would show wrong values;"
+                    + " name fewer files with --debug-info");
+        }
+        Directories.whole(directory, to -> {
+            for (String path : kernel.inputs()) {
+                if (sources.files().containsKey(path)) {
+                    Path file = to.resolve("source").resolve(path);
+                    Files.createDirectories(Directories.parent(file));
+                    Files.writeString(file, sources.read(path).text(), StandardCharsets.ISO_8859_1);
+                }
+            }
+            // Last, or gdb would warn that the sources are newer.
+            Files.copy(objects.resolve("vmlinux"), to.resolve("vmlinux"));
+        });
+    }
+
+    /** Whether two images are equal but for their build IDs, each of which follows its note's name. */
+    static boolean sameCode(byte[] one, byte[] other) {
+        int first = Arrays.mismatch(one, other);
+        int name = new String(one, StandardCharsets.ISO_8859_1).lastIndexOf("GNU\0", first);
+        int end = name + Integer.BYTES + BUILD_ID_BYTES;
+        return first < 0
+                || name >= 0
+                        && end <= Math.min(one.length, other.length)
+                        && Arrays.equals(one, end, one.length, other, end, other.length);
+    }
+}

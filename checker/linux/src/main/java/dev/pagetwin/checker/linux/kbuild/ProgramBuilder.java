@@ -1,0 +1,224 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.setup.Cpio;
+import dev.pagetwin.checker.linux.setup.Setup;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import dev.pagetwin.checker.linux.vm.Protocol;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Compiles a {@link UserProgram} in the sandbox, against a tree's headers, and packs it for a guest. It needs no built
+ * kernel, so an error shows first.
+ *
+ * @param linux the tree under test, or null
+ * @param version the files in which that tree differs from the disk
+ */
+public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
+    /** All that {@code make headers} sees. So its result can serve any series that has the same. */
+    private static final String FOR_HEADERS =
+            "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
+                    + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
+
+    private static final String FOR_SELFTESTS = UserProgram.SELFTESTS
+            + " tools/arch tools/build tools/include tools/lib tools/scripts scripts include lib mm arch/arm64/include arch/arm64/tools";
+    private static final String FOR_FILES =
+            UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
+    private static final Pattern NEEDED = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
+    private static final int ERROR_LINES = 20;
+
+    /**
+     * Returns a cpio archive with the program, its libraries and its command line.
+     *
+     * @throws BadInput with the compiler's error, or if a file or a library is missing
+     */
+    public byte[] build(UserProgram program) {
+        Cpio archive = setup.programArchive().directory("bin").directory("lib");
+        String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
+        try (BuildCache builds = new BuildCache(setup.cache().root())) {
+            Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
+            if (program.tree() != null || program.file().toString().endsWith(".c")) {
+                Directories.beside(scratch, work -> archive.file(path, compile(program, builds, work)));
+            } else {
+                archive.file(path, Files.readAllBytes(program.file()));
+                addLibraries(program.file(), program.file().toRealPath(), archive, new HashSet<>());
+            }
+        } catch (IOException e) {
+            throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
+        }
+        String command = "/" + path + "\0"
+                + program.arguments().stream().map(word -> word + "\0").collect(Collectors.joining());
+        return archive.file(Protocol.COMMAND_FILE, command.getBytes(StandardCharsets.UTF_8))
+                .end();
+    }
+
+    /** Writes a guest's initramfs with such an archive to a directory. Linux unpacks one archive after the other. */
+    public static Path initramfs(VmConfig vm, byte[] archive, Path to) throws IOException {
+        return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+    }
+
+    private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
+        Path own = program.tree();
+        Path tree = linux == null ? own : linux;
+        String file =
+                own == null ? Directories.name(program.file()) : program.file().toString();
+        progress.at("compiling " + program.name(), 0, 0);
+        if (own != null) {
+            if (!Files.isDirectory(own)
+                    || !UserProgram.hasMain(file, read(own, file).text())) {
+                throw new BadInput(file + ": found no such program in " + own + ", expected a C file with main()");
+            }
+            copy(own, FOR_SELFTESTS, work);
+        } else {
+            try (Stream<Path> beside = Files.list(Directories.parent(program.file()))) {
+                for (Path one : beside.filter(
+                                any -> any.endsWith(file) || any.toString().endsWith(".h"))
+                        .filter(Files::isReadable)
+                        .toList()) {
+                    Files.copy(one, work.resolve(Directories.name(one)));
+                }
+            }
+            if (tree != null) {
+                copy(tree, FOR_FILES, work);
+            }
+        }
+        Path headers = tree == null ? work.resolve("none") : headers(tree, builds);
+        return Files.readAllBytes(step(work, headers, own == null ? "file" : "selftest", file));
+    }
+
+    private Path headers(Path tree, BuildCache builds) throws IOException {
+        StringBuilder key = new StringBuilder(script());
+        for (String path : files(tree, FOR_HEADERS)) {
+            key.append(Digest.of(path, read(tree, path).toString()));
+        }
+        Path headers = builds.result(Digest.of(key.toString()));
+        if (!Files.exists(headers)) {
+            Directories.beside(Directories.parent(headers), work -> {
+                copy(tree, FOR_HEADERS, work);
+                // Another run may have been faster.
+                if (!step(work, headers, "headers", "make headers").toFile().renameTo(headers.toFile())
+                        && !Files.exists(headers)) {
+                    throw new IOException("the headers cannot be moved");
+                }
+            });
+        }
+        return headers;
+    }
+
+    private static String script() {
+        return Resource.text(ProgramBuilder.class, "user-program.sh");
+    }
+
+    /** Returns what it has made. That is no link, which could lead us out of the sandbox. */
+    private Path step(Path work, Path headers, String step, String file) {
+        Toolchain tools = setup.toolchain();
+        Path libc = setup.libc();
+        progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, 0, 0);
+        Sandbox sandbox =
+                HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
+        List<String> command =
+                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step, file);
+        Subprocess.Result result =
+                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), Duration.ofMinutes(15));
+        Path made = work.resolve("result");
+        if (result.succeeded()
+                && !Files.isSymbolicLink(made)
+                && (Files.isRegularFile(made) || Files.isDirectory(made))) {
+            return made;
+        }
+        List<String> lines = result.err().replace(work + "/src/", "").lines().toList();
+        List<String> errors = lines.stream()
+                .filter(Pattern.compile("[Ee]rror: |undefined ref|cannot find").asPredicate())
+                .toList();
+        throw new BadInput(Stream.concat(
+                        Stream.of(file + ": does not compile"),
+                        (errors.isEmpty() ? lines : errors).stream().limit(ERROR_LINES))
+                .toList());
+    }
+
+    private Overlay overlay(Path tree) throws IOException {
+        return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
+    }
+
+    private Overlay.Entry read(Path tree, String path) throws IOException {
+        return Snapshot.read(tree.toAbsolutePath().normalize(), overlay(tree), path);
+    }
+
+    /** The sources at or below some paths. A link comes after what is below it, so nothing is written through one. */
+    private Set<String> files(Path tree, String paths) throws IOException {
+        Map<String, String> all = new TreeMap<>(Comparator.<String>reverseOrder());
+        for (String root : paths.split(" ")) {
+            Path top = tree.resolve(root);
+            (Files.isRegularFile(top) ? List.of(top) : Directories.files(top))
+                    .forEach(file -> all.put(tree.relativize(file).toString(), ""));
+            overlay(tree).files().keySet().stream()
+                    .filter(path -> Path.of(path).startsWith(root))
+                    .forEach(path -> all.put(path, ""));
+        }
+        Set<String> sources = new LinkedHashSet<>(all.keySet());
+        sources.removeIf(path -> Snapshot.isProduct(path, all));
+        return sources;
+    }
+
+    private void copy(Path tree, String paths, Path work) throws IOException {
+        for (String path : files(tree, paths)) {
+            Overlay.Entry entry = read(tree, path);
+            Path file = work.resolve("src").resolve(path);
+            if (entry.kind() != Overlay.Kind.DELETED) {
+                Directories.parent(file).toFile().mkdirs();
+                Workspace.write(file, entry);
+            }
+        }
+    }
+
+    /** Each is taken from beside the program, or else from the fetched libc. */
+    private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
+        Subprocess.Result headers =
+                setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
+        // readelf exits with 0 on a file that is cut short.
+        if (!headers.succeeded() || headers.err().contains("Error:")) {
+            throw new BadInput(object + ": found a damaged file, expected an arm64 binary; " + headers.errorLine());
+        }
+        Matcher needed = NEEDED.matcher(headers.out());
+        while (needed.find()) {
+            String name = String.valueOf(needed.group(1));
+            if (added.add(name)) {
+                Path beside = program.resolveSibling(name);
+                Path library =
+                        Files.exists(beside) ? beside : setup.libc().resolve("usr/lib/aarch64-linux-gnu/" + name);
+                if (!Files.exists(library)) {
+                    throw new BadInput(
+                            program + ": found no " + name + ", expected it beside the program, or a static binary");
+                }
+                archive.file("lib/" + name, Files.readAllBytes(library));
+                addLibraries(program, library.toRealPath(), archive, added);
+            }
+        }
+    }
+}

@@ -1,0 +1,369 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.kbuild.Jobs.Job;
+import dev.pagetwin.checker.linux.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The versions of one series, in the workspace that they share.
+ *
+ * <p>Makefiles, scripts and host programs run during a build. So a series starts from a copy of the base's objects, and
+ * its own are used again only by a series that would run the same ones.
+ */
+final class SeriesBuilds {
+    private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
+
+    /** So many edited files can be compiled without an estimate of the time. */
+    private static final int FEW_FILES = 30;
+
+    private final BuildCache cache;
+    private final Toolchain tools;
+    private final BuildProgress progress;
+    private final Series series;
+    private final Workspace workspace;
+    private final Jobs jobs;
+    private final Job base;
+    private final String lineage;
+
+    /** A digest of what decides the objects, besides the sources and the config. */
+    private final String builder;
+
+    private final Set<String> editedInBase = new TreeSet<>();
+    private @Nullable Toolchain hostTools;
+    private @Nullable CompileError brokenBase;
+
+    /**
+     * A version in the workspace.
+     *
+     * @param edited the files that have changed since its objects were last used
+     * @param sameRules whether the config is as it was then, and no file is gone
+     */
+    record Configured(Make make, List<String> notes, Set<String> edited, boolean sameRules) {}
+
+    SeriesBuilds(
+            Path tree, Series series, ConfigRequest config, BuildCache cache, Toolchain tools, BuildProgress progress)
+            throws IOException {
+        this.cache = cache;
+        this.tools = tools;
+        this.progress = progress;
+        this.series = series;
+        String release = release(tree, series.base());
+        workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
+        if (!cache.root().toString().matches("[\\p{L}\\w/.+@~-]+")) {
+            throw new BadInput(cache.root()
+                    + ": found a space or special character, expected a path that kbuild accepts; use --cache");
+        }
+        progress.phase("reading the tree");
+        Path empty = Files.createDirectories(cache.root().resolve("empty"));
+        builder = Digest.of(
+                Make.recipe(),
+                tools.prefix(),
+                tools.run(empty, "gcc", "--version").out(),
+                tools.run(empty, "ld", "--version").out());
+        Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
+        // Two requests can give one config, and differ in their notes or errors.
+        jobs = new Jobs(tree, disk, release, series, config, builder + Make.layoutRecipe() + config.user());
+        base = jobs.of(series.base(), "");
+        lineage = jobs.lineage(base);
+    }
+
+    Series series() {
+        return series;
+    }
+
+    private static String release(Path tree, Overlay version) throws IOException {
+        Matcher matcher =
+                RELEASE.matcher(Snapshot.read(tree, version, "Makefile").text());
+        if (!matcher.find()) {
+            throw new BadInput(
+                    tree + ": found no Makefile with VERSION and PATCHLEVEL, expected the top of a Linux source tree");
+        }
+        String release = matcher.group(1) + "." + matcher.group(2);
+        if (release.matches("[0-5]\\..*|6\\.0")) {
+            throw new BadInput(tree + ": found Linux " + release + ", expected 6.1 or newer");
+        }
+        return release;
+    }
+
+    CompileTests tests() {
+        return new CompileTests(this, jobs, cache);
+    }
+
+    Job job(Overlay version) throws IOException {
+        return version.equals(series.base()) ? base : jobs.of(version, lineage);
+    }
+
+    /** The lock of its release's workspace also guards this directory. */
+    private Path kernel(Job job) throws IOException {
+        return cache.use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
+    }
+
+    private String baseRequest() {
+        return base.config().text(base.added());
+    }
+
+    private ObjectSet baseObjects() {
+        return workspace.base(builder, baseRequest());
+    }
+
+    private boolean hasBaseObjects() throws IOException {
+        return baseObjects().get(State.BUILT).equals(base.key());
+    }
+
+    /** Does the work under the workspace's lock, unless its result is cached by then. */
+    private void unless(BooleanSupplier cached, Directories.Work work) throws IOException {
+        while (!cached.getAsBoolean()
+                && !cache.tryLocked(workspace.directory(), locked -> {
+                    if (!cached.getAsBoolean()) {
+                        work.fill(locked);
+                    }
+                })) {
+            progress.phase("waiting for another build");
+            BuildProgress.pause();
+        }
+    }
+
+    /** Likewise, on a new copy of the base's objects. */
+    void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
+        unless(cached, locked -> {
+            hostTools();
+            workspace.useScratch(baseObjects());
+            work.fill(locked);
+        });
+    }
+
+    /** The options that the changed code needs on top of this config. */
+    List<String> neededOptions() throws IOException {
+        Job patched = job(series.patched());
+        NeededOptions needed = new NeededOptions(jobs.tree(), series, patched.config(), patched.added());
+        Path answer = cache.result(Digest.of(lineage, needed.key()));
+        Directories.Work choose = locked -> {
+            Configurator configurator =
+                    new Configurator(configure(patched, Set.of()).make(), patched.config());
+            StateFiles.write(
+                    answer,
+                    String.join("\n", configurator.choose(patched.sources().files(), needed)));
+        };
+        try {
+            inScratch(() -> !needed.possible() || Files.exists(answer), choose);
+        } catch (BadInput reportedByTheBuild) {
+            progress.checkStop();
+        }
+        return StateFiles.read(answer).lines().toList();
+    }
+
+    /** Only needed while the base is still to be built: the build of a series begins with its files anyway. */
+    void compileChanged() throws IOException {
+        Set<String> sources = jobs.changed(series.patched());
+        sources.removeIf(path -> !Jobs.isSource(path));
+        if (series.patched().equals(series.base()) || hasBaseObjects()) {
+            return;
+        }
+        Path kernel = kernel(job(series.patched()));
+        unless(() -> Checksums.intact(kernel), locked -> {
+            if (!compilesInBase(Set.of())) {
+                return;
+            }
+            try {
+                compileOnly(series.patched(), sources);
+            } catch (BadInput e) {
+                if (compilesInBase(sources)) {
+                    throw e;
+                }
+            }
+        });
+    }
+
+    private boolean compilesInBase(Set<String> sources) throws IOException {
+        try {
+            compileOnly(series.base(), sources);
+            return true;
+        } catch (BadInput reportedByTheBuild) {
+            return false;
+        }
+    }
+
+    private void compileOnly(Overlay version, Set<String> sources) throws IOException {
+        useObjects(version);
+        Job job = job(version);
+        Make make = configure(job, job.strict()).make();
+        if (sources.isEmpty()) {
+            make.prepare();
+        } else {
+            make.only(sources);
+        }
+    }
+
+    Build build(Overlay version) throws IOException {
+        Job job = job(version);
+        Path kernel = kernel(job);
+        AtomicInteger compiled = new AtomicInteger();
+        unless(() -> Checksums.intact(kernel), locked -> {
+            useCurrentObjects(version);
+            compiled.set(compile(job));
+        });
+        return new Build(
+                kernel,
+                Files.readString(kernel.resolve("source-root")),
+                Set.copyOf(Files.readAllLines(kernel.resolve("inputs"))),
+                Files.readAllLines(kernel.resolve("notes")),
+                compiled.get());
+    }
+
+    /** The work is done on a copy of the objects, so that no later kernel depends on it. */
+    DebugInfo debugInfo(List<Path> paths) throws IOException {
+        Build kernel = build(series.patched());
+        Job job = job(series.patched());
+        List<String> files = kernel.inputs().stream()
+                .filter(file -> file.endsWith(".c") && paths.stream().anyMatch(Path.of(file)::startsWith))
+                .sorted()
+                .toList();
+        for (Path path : paths) {
+            if (files.stream().noneMatch(file -> Path.of(file).startsWith(path))) {
+                throw new BadInput("--debug-info: found " + path
+                        + ", expected C files that this kernel is built from, such as mm/rmap.c or mm");
+            }
+        }
+        DebugInfo info =
+                new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
+        unless(() -> Files.exists(info.directory()), locked -> {
+            useCurrentObjects(series.patched());
+            if (!workspace.active().get(State.BUILT).equals(job.key())) {
+                compile(job);
+            }
+            workspace.useScratch(workspace.active());
+            configure(job, job.strict())
+                    .make()
+                    .addDebugInfo(files.stream().filter(this::hasObject).toList());
+            info.keep(workspace.objects(), job.sources());
+        });
+        return info;
+    }
+
+    private void useCurrentObjects(Overlay version) throws IOException {
+        if (!version.equals(series.base()) && brokenBase == null && !hasBaseObjects()) {
+            catchUp();
+        }
+        useObjects(version);
+    }
+
+    /** The workspace has the objects of another base, or of one that does not build. */
+    private void catchUp() throws IOException {
+        try {
+            useObjects(series.base());
+            compile(base);
+        } catch (BadInput theSeriesMayFixIt) {
+            progress.checkStop();
+        }
+    }
+
+    private void useObjects(Overlay version) throws IOException {
+        progress.phase("copying objects");
+        if (version.equals(series.base())) {
+            workspace.useBase(builder, baseRequest());
+        } else {
+            workspace.useSeries(baseObjects(), lineage, jobs.changed(version));
+        }
+    }
+
+    private Toolchain hostTools() {
+        Toolchain all = hostTools;
+        if (all == null) {
+            all = new Toolchain(tools.prefix(), HostTools.addTo(tools.sandbox(), workspace.directory()));
+            hostTools = all;
+        }
+        return all;
+    }
+
+    /** Puts a version's sources and config into the workspace, for the objects that are in use. */
+    Configured configure(Job job, Set<String> strict) throws IOException {
+        Make make = new Make(workspace, hostTools(), strict, progress);
+        StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
+        progress.phase("copying sources");
+        Set<String> edited = workspace.sync(job.sources(), strict, progress);
+        if (job == base) {
+            cache.resized(workspace.directory());
+            editedInBase.addAll(edited);
+        }
+        Path config = workspace.objects().resolve(".config");
+        String before = StateFiles.read(config);
+        List<String> notes =
+                new Configurator(make, job.config()).configure(job.sources().files(), job.added());
+        boolean same = before.equals(StateFiles.read(config))
+                && job.sources().files().keySet().containsAll(edited);
+        return new Configured(make, notes, edited, same);
+    }
+
+    private int compile(Job job) throws IOException {
+        try {
+            boolean complete = !workspace.active().get(State.BUILT).isEmpty();
+            Configured version = configure(job, job.strict());
+            Set<String> edited = version.edited();
+            boolean relink = complete
+                    && version.sameRules()
+                    && edited.size() <= FEW_FILES
+                    && edited.stream().allMatch(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
+            int compiled =
+                    relink ? version.make().relink(edited) : version.make().image(suspects(job));
+            workspace.active().set(State.BUILT, job.key());
+            // Another run may be booting it.
+            if (!Checksums.intact(kernel(job))) {
+                Directories.whole(kernel(job), directory -> keep(job, version, directory));
+            }
+            return compiled;
+        } catch (CompileError e) {
+            if (job == base) {
+                brokenBase = e;
+                progress.announce("without the series, " + e.lines().get(0));
+            }
+            throw e;
+        }
+    }
+
+    private boolean hasObject(String path) {
+        return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(path.replaceFirst(".$", "o")));
+    }
+
+    /** The files that are most likely not to compile. */
+    private Set<String> suspects(Job job) {
+        Set<String> suspects = new TreeSet<>(job.strict());
+        CompileError broken = brokenBase;
+        if (broken != null) {
+            suspects.addAll(broken.sources());
+        } else if (job == base) {
+            editedInBase.stream().filter(this::hasObject).limit(FEW_FILES).forEach(suspects::add);
+        }
+        return suspects;
+    }
+
+    private void keep(Job job, Configured configured, Path directory) throws IOException {
+        Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
+        Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
+        Files.copy(workspace.objects().resolve(".config"), directory.resolve("config"));
+        List<String> targets = workspace.targets(tools);
+        Files.write(directory.resolve("inputs"), workspace.inputs(targets));
+        Files.write(directory.resolve("warnings"), workspace.warnings(targets));
+        Files.write(directory.resolve("notes"), configured.notes());
+        Files.writeString(directory.resolve("layout"), configured.make().layout());
+        Files.writeString(directory.resolve("source-root"), workspace.source().toString());
+        Files.writeString(directory.resolve("description"), job.name());
+        Checksums.record(directory);
+    }
+}

@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.cex.CReproducer;
+import dev.pagetwin.checker.linux.vm.Protocol;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A program that the user has named, or a selftest of the series.
+ *
+ * @param file of a selftest: its C file, relative to the tree
+ * @param tree where a selftest is; null for a C file or a binary
+ */
+public record UserProgram(
+        Path file, List<String> arguments, @Nullable Path tree) {
+    public static final String SELFTESTS = "tools/testing/selftests/";
+
+    private static final String ELF = "\177ELF";
+    private static final int HEADER_BYTES = 4096;
+    private static final int MACHINE_OFFSET = 18;
+    private static final char AARCH64 = 183;
+
+    /**
+     * Reads a file name, which arguments may follow after spaces. Empty if it names no program.
+     *
+     * @param linux the tree of {@code --linux}, or null. Its selftests need not exist before the series is applied.
+     * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
+     */
+    public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
+        List<String> words = Files.exists(Path.of(text))
+                ? List.of(text)
+                : List.of(text.strip().split(" +"));
+        if (text.getBytes(StandardCharsets.UTF_8).length > Protocol.COMMAND_SIZE / 2) {
+            throw new BadInput(words.get(0) + ": found a longer command, expected at most " + Protocol.COMMAND_SIZE / 2
+                    + " bytes");
+        }
+        Path file = Path.of(words.get(0)).normalize();
+        List<String> arguments = words.subList(1, words.size());
+        boolean inLinux = linux != null && file.startsWith(SELFTESTS);
+        String path = (inLinux
+                ? linux + "/" + file
+                : file.toAbsolutePath().normalize().toString());
+        String header = inLinux ? "" : header(file);
+        int selftests = path.lastIndexOf("/" + SELFTESTS) + 1;
+        if (header.startsWith(ELF)) {
+            if (header.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
+                throw new BadInput(file + ": found a binary for another machine, expected one for arm64");
+            }
+        } else if (selftests > 0 && !path.endsWith(".litmus")) {
+            Path source =
+                    Path.of(path.substring(selftests) + (Directories.name(file).contains(".") ? "" : ".c"));
+            return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftests))));
+        } else if (header.startsWith("#!/")) {
+            throw new BadInput(file + ": found a script, expected a C file or an arm64 binary; the guest has no shell");
+        } else if (!path.endsWith(".c")) {
+            return Optional.empty();
+        } else if (header.contains(CReproducer.ONLY_AS_INIT)) {
+            throw new BadInput(
+                    file
+                            + ": found a reproducer that runs only as init, expected a program; use pagetwin replay on its .cex file");
+        } else if (header.isEmpty()) {
+            throw new BadInput(file + ": found nothing to read, expected a C file");
+        }
+        return Optional.of(new UserProgram(file, arguments, null));
+    }
+
+    /** Empty unless it is a regular file that can be read: a pipe must keep its bytes. */
+    private static String header(Path file) {
+        try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
+            return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
+        } catch (IOException reportedByTheCaller) {
+            return "";
+        }
+    }
+
+    /** Whether a C file of the selftests is a program, and not a helper. */
+    public static boolean hasMain(String path, String text) {
+        return path.endsWith(".c")
+                && Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN")
+                        .matcher(text)
+                        .find();
+    }
+
+    /** For reports, with the arguments. */
+    public String name() {
+        return (file.toString().replace(SELFTESTS, "selftests/") + " " + String.join(" ", arguments)).strip();
+    }
+}

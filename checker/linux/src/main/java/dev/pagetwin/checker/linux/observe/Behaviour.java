@@ -1,0 +1,222 @@
+package dev.pagetwin.checker.linux.observe;
+
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.observe.Observable.Category;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Observation;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** All that the calls of a program have shown from one call on. {@code ignored.txt} lists what is left out. */
+public final class Behaviour {
+    private static final Pattern IGNORED = Pattern.compile(Resource.text(Behaviour.class, "ignored.txt")
+            .lines()
+            .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(" "))
+            .map(line -> line.replace(" | ", "|"))
+            .collect(Collectors.joining("|")));
+
+    private static final Map<String, Boolean> IS_IGNORED = new ConcurrentHashMap<>();
+
+    /** A counter that is missing is 0, so a new one is no change until it counts. */
+    private static final String ZERO = "0";
+
+    private static final Set<String> HOLES = Set.of("SEEK_HOLE", "st_blocks");
+    private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
+    private static final String RESULT = "result of ";
+    private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
+
+    private final Map<Observable, String> values = new LinkedHashMap<>();
+    private final Map<String, Long> counters = new LinkedHashMap<>();
+    private final List<PageState> pages = new ArrayList<>();
+    private final boolean machineWide;
+
+    /** An observable with its value on the kernel under test, and on the base. */
+    public record Difference(Observable observable, String now, String was) {
+        @Override
+        public String toString() {
+            return observable + " is " + now + ", was " + was;
+        }
+    }
+
+    private Behaviour(boolean machineWide) {
+        this.machineWide = machineWide;
+    }
+
+    /**
+     * Reads a trace from call {@code first} on, counted from 1.
+     *
+     * @param start the {@link #counters} before that call. The boots of two kernels leave different ones.
+     */
+    public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
+        Behaviour seen = new Behaviour(program.calls().stream()
+                .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE)));
+        for (int index = first; index <= program.calls().size(); index++) {
+            Call call = program.calls().get(index - 1);
+            Trace.Completion done = trace.completion(index);
+            if (done == null) {
+                seen.values.put(END, "before call " + index);
+                break;
+            }
+            if (call.type() == CallType.OBSERVE) {
+                PageState.of(program, trace, index).forEach(seen::add);
+                seen.addFiles(trace.text(index), "of " + Arg.MM.text(call.mm()), start);
+            } else {
+                seen.add(call, done.seen(), index == first ? "" : "after swap-out");
+            }
+        }
+        if (!PageState.reportsSharing(program)) {
+            seen.values.keySet().removeIf(one -> one.name().endsWith("_Hugetlb in smaps"));
+        }
+        Call made = program.calls().get(first - 1);
+        if (CallTable.row(made.type()).has(CallRow.Flag.NOT_COMPARED)) {
+            seen.values
+                    .keySet()
+                    .removeIf(one -> !one.name().equals(RESULT + made.type().text()) && !one.equals(END));
+        }
+        return seen;
+    }
+
+    Map<Observable, String> values() {
+        return values;
+    }
+
+    public List<PageState> pages() {
+        return pages;
+    }
+
+    /** The counters of the system and of the cgroup as they were read, by names such as {@code pgfault in vmstat}. */
+    public Map<String, Long> counters() {
+        return counters;
+    }
+
+    /** In the order in which they were observed. */
+    public List<Difference> differencesFrom(Behaviour base) {
+        Set<Observable> all = new LinkedHashSet<>(values.keySet());
+        all.addAll(base.values.keySet());
+        return all.stream()
+                .map(one -> new Difference(one, value(one), base.value(one)))
+                .filter(difference -> !difference.now().equals(difference.was()))
+                .toList();
+    }
+
+    /** The page states and the holes of the file. Unlike counters, they have few values that a race may leave. */
+    public Map<Observable, String> afterRace() {
+        Map<Observable, String> some = new LinkedHashMap<>(values);
+        some.keySet().removeIf(one -> one.category() != Category.PAGE_STATE && !HOLES.contains(one.name()));
+        return some;
+    }
+
+    public String value(Observable observable) {
+        return values.getOrDefault(observable, ZERO);
+    }
+
+    /** The value of the observable that prints as this text. */
+    public String value(String observable) {
+        return values.keySet().stream()
+                .filter(one -> one.toString().equals(observable))
+                .map(one -> value(one))
+                .findFirst()
+                .orElse(ZERO);
+    }
+
+    private void add(PageState state) {
+        pages.add(state);
+        String where = "of page " + state.page() + " in " + Arg.MM.text(state.mm());
+        state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
+    }
+
+    private void add(Call call, Observation seen, String when) {
+        String name = call.type().text();
+        values.put(
+                new Observable(Category.RESULT, RESULT + name, when.isEmpty() ? "" : "(" + call + ") " + when),
+                seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result()));
+        for (int i = 0; i < seen.pages().size(); i++) {
+            String page = "page " + (call.va() + call.get(Arg.OFF) + i) + " in " + Arg.MM.text(call.mm());
+            values.put(
+                    new Observable(Category.DATA, name, "of " + page + (when.isEmpty() ? "" : " " + when)),
+                    text(call, seen.pages().get(i)));
+        }
+    }
+
+    /** Programs write the first granule, or one of a call's choice. The specification checks all others. */
+    private static String text(Call call, Observation.Access access) {
+        if (access.fault() != Observation.Fault.NONE) {
+            return access.fault().toString();
+        }
+        CallRow row = CallTable.row(call.type());
+        int granule = call.get(Arg.GRANULE);
+        List<String> parts = new ArrayList<>();
+        if (row.reads(Content.Field.DATA)) {
+            parts.add("data " + access.content().get(Content.Field.DATA, granule));
+        }
+        if (row.reads(Content.Field.TAG)) {
+            parts.add("tag " + access.content().get(Content.Field.TAG, granule));
+        }
+        return parts.isEmpty() ? "done" : String.join(" with ", parts);
+    }
+
+    /** Each section of the text has a form feed, its name, and lines of a key and a value. */
+    private void addFiles(String text, String process, Map<String, Long> start) {
+        String range = "";
+        for (String section : text.split("\f")) {
+            List<String> lines = section.lines().toList();
+            String file = lines.isEmpty() ? "" : lines.get(0);
+            List<String> body = lines.subList(Math.min(1, lines.size()), lines.size());
+            switch (file) {
+                case "range" -> range = body.get(0);
+                case "smaps" ->
+                    Smaps.parse(range, body).forEach((name, value) -> put(Category.PROCESS, name, process, value));
+                case "status" ->
+                    body.forEach(line -> put(Category.PROCESS, key(line) + " in status", process, rest(line)));
+                case "file" -> body.forEach(line -> put(Category.COUNTER, key(line), "of the file", rest(line)));
+                default -> body.forEach(line -> addCounter(file, line, start));
+            }
+        }
+    }
+
+    private void addCounter(String file, String line, Map<String, Long> start) {
+        boolean alone = line.indexOf(' ') < 0;
+        String name = alone ? file : key(line) + " in " + file;
+        long value = Usage.number(alone ? line : rest(line));
+        long change = value - start.getOrDefault(name, 0L);
+        counters.put(name, value);
+        if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
+            put(Category.COUNTER, name, "", (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
+        }
+    }
+
+    private void put(Category category, String name, String where, String value) {
+        if (!value.isEmpty()
+                && !value.equals("0 kB")
+                && !IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test)) {
+            values.put(new Observable(category, name, where), value);
+        }
+    }
+
+    static String key(String line) {
+        int end = 0;
+        while (end < line.length() && line.charAt(end) != ':' && line.charAt(end) != ' ') {
+            end++;
+        }
+        return line.substring(0, end);
+    }
+
+    static String rest(String line) {
+        return line.substring(Math.min(line.length(), key(line).length() + 1)).strip();
+    }
+}

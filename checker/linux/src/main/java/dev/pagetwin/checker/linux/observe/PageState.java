@@ -1,0 +1,197 @@
+package dev.pagetwin.checker.linux.observe;
+
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Errno;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * What a kernel says about one page of a process, without the numbers of its frame and swap slot.
+ *
+ * @param page counted from the start of the test range
+ * @param pte the bits of the last-level descriptor that {@link #PTE} names
+ * @param pagemap those of its entry in {@code /proc/PID/pagemap}
+ * @param flags those of its frame in {@code /proc/kpageflags}
+ * @param mapcount from {@code /proc/kpagecount}
+ * @param resident from mincore(2): 0, 1 or a negative errno
+ * @param node from move_pages(2): a NUMA node or a negative errno
+ */
+public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
+    static final PageState EMPTY = new PageState(0, 0, 0, 0, 0, 0, 0, 0);
+
+    private static final int WORDS = 5;
+
+    /** A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own. */
+    private static final long INVALID = 1 << 1;
+
+    private static final Bits PTE = new Bits(
+            "valid=0 non-present=1 user=6 read-only=7 young=10 write=51 cont=52 sw-dirty=55 special=56 block=63");
+
+    private static final Bits PAGEMAP =
+            new Bits("present=63 swapped=62 file=61 guard=58 uffd-wp=57 exclusive=56 soft-dirty=55");
+
+    private static final long EXCLUSIVE = 1L << 56;
+
+    /** With any page size, a smaller hugetlb page is a contpte block. */
+    private static final int MIN_PMD_ORDER = 9;
+
+    private static final String LASTING_FLAGS =
+            "locked=0 dirty=4 writeback=8 anon=12 swapcache=13 swapbacked=14 head=15"
+                    + " tail=16 huge=17 unevictable=18 hwpoison=19 ksm=21 thp=22 zero=24 mlocked=33 mte-tagged=41";
+
+    private static final Bits LASTING = new Bits(LASTING_FLAGS);
+    private static final Bits FLAGS = new Bits(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
+
+    /** Named bits of a word. */
+    private record Bits(List<Map.Entry<String, Long>> bits, long mask) {
+        Bits(String text) {
+            this(Stream.of(text.split(" "))
+                    .map(word -> word.split("="))
+                    .map(pair -> Map.entry(pair[0], 1L << Integer.parseInt(pair[1])))
+                    .toList());
+        }
+
+        private Bits(List<Map.Entry<String, Long>> bits) {
+            this(bits, bits.stream().mapToLong(Map.Entry::getValue).sum());
+        }
+
+        /** 0 if none has this name. */
+        long named(String name) {
+            return bits.stream()
+                    .filter(bit -> bit.getKey().equals(name))
+                    .mapToLong(Map.Entry::getValue)
+                    .sum();
+        }
+
+        String text(long word) {
+            return word == 0
+                    ? "empty"
+                    : bits.stream()
+                            .filter(bit -> (word & bit.getValue()) != 0)
+                            .map(Map.Entry::getKey)
+                            .collect(Collectors.joining("|"));
+        }
+    }
+
+    /** The pages that {@code observe} reports for a range. Some are the same in a short one. */
+    public static List<Integer> samples(int va, int len) {
+        return List.of(va, va + len / 2, va + len - 1);
+    }
+
+    /** The pages that a call reports. Empty unless it observes pages. */
+    public static List<Integer> reported(Call call) {
+        if (call.is(Arg.VIEW, "each")) {
+            return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
+        }
+        return call.type() == CallType.OBSERVE && !call.has(Arg.VIEW) ? samples(call.va(), call.len()) : List.of();
+    }
+
+    /** What call {@code index} of a program, counted from 1, has reported. Empty unless it observed pages. */
+    public static List<PageState> of(Program program, Trace trace, int index) {
+        long[] words = trace.pageStates(index);
+        long[] descriptors = trace.pageTables(index);
+        Call call = program.calls().get(index - 1);
+        List<PageState> states = new ArrayList<>();
+        List<Integer> pages = reported(call);
+        for (int i = 0; words != null && descriptors != null && i < Math.min(pages.size(), words.length / WORDS); i++) {
+            int page = pages.get(i);
+            int at = i * WORDS;
+            states.add(new PageState(
+                    call.mm(),
+                    page,
+                    pte(descriptors[page << program.setup().get(Arg.HUGETLB)]),
+                    words[at] & PAGEMAP.mask & (reportsSharing(program) ? -1 : ~EXCLUSIVE),
+                    words[at + 1] & FLAGS.mask,
+                    words[at + 2],
+                    words[at + 3],
+                    words[at + 4]));
+        }
+        return states;
+    }
+
+    /**
+     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count that
+     * only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source: {@code
+     * hugetlb_pmd_shared}.
+     */
+    static boolean reportsSharing(Program program) {
+        return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
+    }
+
+    /** In a valid descriptor, bit 1 is clear for a block. */
+    private static long pte(long descriptor) {
+        if ((descriptor & 1) == 0) {
+            return descriptor == 0 ? 0 : INVALID;
+        }
+        return descriptor & PTE.mask & Long.MAX_VALUE & ~INVALID | ((descriptor & INVALID) == 0 ? Long.MIN_VALUE : 0);
+    }
+
+    /**
+     * Whether the page has a bit of its PTE, pagemap entry or flags; or is {@code shared}, {@code resident} or {@code remote}.
+     *
+     * @throws IllegalArgumentException if there is no such property
+     */
+    public boolean has(String property) {
+        return switch (property) {
+            case "shared" -> mapcount > 1;
+            case "resident" -> resident == 1;
+            case "remote" -> node > 0;
+            default -> {
+                if ((PTE.named(property) | PAGEMAP.named(property) | FLAGS.named(property)) == 0) {
+                    throw new IllegalArgumentException("found " + property + ", expected a bit such as young");
+                }
+                yield (pte & PTE.named(property) | pagemap & PAGEMAP.named(property) | flags & FLAGS.named(property))
+                        != 0;
+            }
+        };
+    }
+
+    /** Without its place in the LRU lists, which would multiply the states of a search. */
+    public PageState abstracted() {
+        return new PageState(mm, page, pte, pagemap, flags & LASTING.mask, mapcount, resident, node);
+    }
+
+    /** Each lasting bit and number by its own name, for an {@link Answer}. */
+    Map<String, String> facts() {
+        Map<String, String> facts = new LinkedHashMap<>();
+        Stream.of(PTE, PAGEMAP, LASTING)
+                .flatMap(word -> word.bits.stream())
+                .forEach(bit -> facts.put(bit.getKey(), has(bit.getKey()) ? Answer.YES : Answer.NO));
+        // Linux 6.12 reports it for every anonymous page.
+        facts.remove("ksm");
+        facts.put("resident", has("resident") ? Answer.YES : Answer.NO);
+        facts.put("mapcount", Long.toString(mapcount));
+        facts.put("node", node < 0 ? Answer.NOTHING : Long.toString(node));
+        return facts;
+    }
+
+    /** Each value by the name of its source. */
+    Map<String, String> values() {
+        Map<String, String> values = new LinkedHashMap<>();
+        values.put("PTE", PTE.text(pte));
+        values.put("pagemap", PAGEMAP.text(pagemap));
+        values.put("kpageflags", FLAGS.text(flags));
+        values.put("kpagecount", Long.toString(mapcount));
+        values.put("mincore", resident < 0 ? Errno.text(resident) : Long.toString(resident));
+        values.put("move_pages status", node < 0 ? Errno.text(node) : "node " + node);
+        return values;
+    }
+
+    /** Such as {@code A0: valid|user|young, present|exclusive, anon|swapbacked}. */
+    @Override
+    public String toString() {
+        return Arg.MM.text(mm) + page + ": "
+                + Stream.of(PTE.text(pte), PAGEMAP.text(pagemap), FLAGS.text(flags))
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+    }
+}

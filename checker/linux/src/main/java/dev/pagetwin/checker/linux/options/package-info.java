@@ -1,2 +1,0 @@
-/** The options of {@code --kernel} and {@code --linux}. */
-package dev.pagetwin.checker.linux.options;

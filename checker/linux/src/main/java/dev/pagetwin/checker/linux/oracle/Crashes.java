@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.vm.Protocol;
+import dev.pagetwin.checker.linux.vm.Trace;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Finds a WARN, BUG, oops, stall or stack dump in what a guest reported, and names it by its function. */
+final class Crashes {
+    private static final int MAX_LINES = 60;
+    private static final Pattern REPORT = Pattern.compile(
+            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic|UBSAN:|pagealloc: "
+                    + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
+            Pattern.MULTILINE);
+    private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
+    private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
+
+    private static final Pattern ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
+
+    /** The line before the output of {@code dump_stack()}, and that output. Group 2 is the caller. */
+    private static final Pattern DUMP = Pattern.compile(
+            "^(.*\n)?.*CPU: \\d+ .*Comm: .*\n(?:.*\n){1,12}?(?:.* _*dump_stack(?:_lvl)?\\+0x.*\n)++.*? " + FUNCTION
+                    + ".*(?:\n.*\\+0x.*){0," + MAX_LINES + "}",
+            Pattern.MULTILINE);
+
+    /**
+     * The stacks with which a correct kernel answers what programs do on purpose. A patch may reword a message, so
+     * a function that only reports is also known by its name.
+     */
+    private static final Pattern PROVOKED = Pattern.compile(String.join(
+            "|",
+            // Injected failures, and the allocations that fail by them or by raised watermarks.
+            "should_fail|fail_dump|, probability \\d",
+            "warn_alloc|, mode:0x",
+            "kmem_cache_create.* failed with error",
+            "percpu: allocation failed",
+            "dump_header|invoked oom-killer",
+            // The kernel accesses a page below a stack, or meets a userfault for which it cannot wait.
+            "GUP no longer grows",
+            "ALLOW_RETRY missing"));
+
+    private Crashes() {}
+
+    /** The first crash, or null. {@code symbolize} turns return addresses into lines of {@code function+0xoffset}. */
+    static @Nullable Failure find(Trace trace, int call, Function<long[], String> symbolize) {
+        return find(trace, trace.console(), call, symbolize);
+    }
+
+    /** The same with a console that has begun before the trace. */
+    static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
+        Matcher report = REPORT.matcher(console);
+        if (report.find()) {
+            String line = String.valueOf(report.group(1)).replaceFirst(" CPU: \\d+ PID: \\d+", "");
+            String text = console.substring(report.start());
+            String detail = text.lines()
+                    .takeWhile(one -> !one.contains("[ end trace"))
+                    .filter(one -> !one.matches("(x\\d+ ?|sp |pstate|Hardware name|Modules linked in):.*"))
+                    .limit(MAX_LINES)
+                    .collect(Collectors.joining("\n"));
+            Failure.Kind kind = kind(line);
+            return new Failure(kind, subject(kind, line, text), call, line, detail, null, 0);
+        }
+        if (trace.end() != Trace.End.STALLED) {
+            return stackDump(console, call);
+        }
+        boolean spins = trace.stack().length > 0;
+        String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
+        String message = spins
+                ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
+                : "a call sleeps forever";
+        // The innermost function of a loop differs from sample to sample; the system call does not.
+        return new Failure(Failure.Kind.STALL, first(spins ? ENTRY : FUNCTION, stack), call, message, stack, null, 0);
+    }
+
+    private static @Nullable Failure stackDump(String console, int call) {
+        for (Matcher dump = DUMP.matcher(console); dump.find(); ) {
+            if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
+                String subject = "stack dump in " + dump.group(2);
+                return new Failure(Failure.Kind.REPORT, subject, call, "dump_stack() ran", dump.group(), null, 0);
+            }
+        }
+        return null;
+    }
+
+    private static Failure.Kind kind(String line) {
+        if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
+            return Failure.Kind.WARNING;
+        }
+        if (line.matches("(kernel BUG|page dumped|Unable to handle|Internal error).*")) {
+            return line.contains("BUG") ? Failure.Kind.BUG : Failure.Kind.OOPS;
+        }
+        return Failure.Kind.REPORT;
+    }
+
+    private static String subject(Failure.Kind kind, String line, String text) {
+        return kind != Failure.Kind.REPORT
+                ? first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text)
+                : line.replaceFirst("^\\S+:\\d+: ", "")
+                        .replaceFirst("( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*", "");
+    }
+
+    private static String first(Pattern function, String text) {
+        Matcher matcher = function.matcher(text);
+        return matcher.find() ? String.valueOf(matcher.group(1)) : "";
+    }
+}

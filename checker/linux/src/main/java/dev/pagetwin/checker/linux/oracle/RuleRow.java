@@ -1,0 +1,56 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.spec.monitor.HugetlbRule;
+import dev.pagetwin.spec.monitor.MmuRule;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A rule for page tables, with the seeded bugs that break it.
+ *
+ * @param bug a case of {@code cases.toml}
+ * @param modelBug a seeded bug of the model; empty if the model cannot have one
+ * @param model how the model is checked for it, or why it is not
+ */
+public record RuleRow(String name, String sentence, String bug, String modelBug, String model) {
+    private static final String SAME = "by the same rule";
+    private static final String COMPARED = "by comparing PTEs and folios with the specification";
+
+    public static final List<RuleRow> ALL = Stream.concat(
+                    Stream.of(MmuRule.values()).map(RuleRow::of),
+                    Stream.of(new RuleRow(
+                            HugetlbRule.TITLE,
+                            HugetlbRule.SENTENCE,
+                            "trial.hugetlb-clears-one",
+                            "",
+                            "it has no hugetlb")))
+            .toList();
+
+    private RuleRow(MmuRule rule, String trial, String modelBug, String model) {
+        this(rule.title(), rule.sentence(), "trial." + trial, modelBug, model);
+    }
+
+    private static RuleRow of(MmuRule rule) {
+        return switch (rule) {
+            case BREAK_BEFORE_MAKE -> new RuleRow(rule, "contpte-no-flush", "convert-forgets-flush", SAME);
+            case BLOCK_FLUSHED_BEFORE_SET -> new RuleRow(rule, "hugetlb-no-break", "wrprotect-flushes-late", SAME);
+            case NO_STALE_TRANSLATION -> new RuleRow(rule, "new-madvise-no-flush", "flags-forget-flush", SAME);
+            case OWED_FLUSH_IS_AWAITED ->
+                new RuleRow(rule, "madvise-skips-batched-flush", "", "no flush is owed beyond its step");
+            case NO_REUSE_BEFORE_FLUSH ->
+                new RuleRow(rule, rule.title(), "", "a frame is freed and flushed in one step");
+            case NO_LOST_DIRTY_BIT ->
+                new RuleRow(rule, "contpte-plain-store", "cold-not-atomic", "only where a write races with ageing");
+            case DIRTY_STATE_IS_KEPT -> new RuleRow(rule, rule.title(), "convert-forgets-dirty", COMPARED);
+            case DIRTY_FOR_HARDWARE -> new RuleRow(rule, rule.title(), "set-keeps-rdonly", SAME);
+            case TAGS_BEFORE_MAPPING ->
+                new RuleRow(rule, rule.title(), "collapse-flags-a-hole", "by FlagAfterTags and ExposedTagsAreValid");
+            case BARRIER_AFTER_TAGS -> new RuleRow(rule, rule.title(), "", "it has no weak memory ordering");
+        };
+    }
+
+    /** Such as {@code not in the model: it has no hugetlb}. */
+    public String inModel() {
+        return modelBug.isEmpty() ? "not in the model: " + model : "in the model " + model + "; bug " + modelBug;
+    }
+}

@@ -1,0 +1,160 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.vm.GuestState;
+import dev.pagetwin.checker.linux.vm.GuestState.Flag;
+import dev.pagetwin.checker.linux.vm.GuestState.Frame;
+import dev.pagetwin.checker.linux.vm.GuestState.Mapping;
+import dev.pagetwin.checker.linux.vm.GuestState.Use;
+import dev.pagetwin.checker.linux.vm.MmuTrace;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.monitor.Descriptor;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/**
+ * A {@link GuestState} as a state of the specification. Frames, slots and mappings keep their places in its lists. Each
+ * frame is a folio of its own, all mappings are in one address space, and there is no data.
+ */
+final class StateAbstraction {
+    private static final MmId MM = MmId.of(0);
+
+    private final GuestState guest;
+    private Machine machine;
+
+    private StateAbstraction(GuestState guest, Machine machine) {
+        this.guest = guest;
+        this.machine = machine;
+    }
+
+    static Machine machine(GuestState guest) {
+        int frames = Math.max(1, guest.frames().size());
+        int slots = Math.max(1, guest.slots().size());
+        int vas = Math.max(frames, guest.mappings().size());
+        Bounds bounds = new Bounds(1, vas, frames, slots, 1, 1, 1, Profile.DEFAULT, frames + slots, 0, 1, 0, List.of());
+        StateAbstraction state = new StateAbstraction(guest, Machine.boot(bounds));
+        for (int i = 0; i < guest.frames().size(); i++) {
+            state.addFrame(Pfn.of(i), guest.frames().get(i));
+        }
+        for (int i = 0; i < guest.slots().size(); i++) {
+            state.addSlot(SlotId.of(i), guest.slots().get(i));
+        }
+        for (int i = 0; i < guest.mappings().size(); i++) {
+            state.machine = state.machine.withPte(
+                    MM, Va.of(i), state.pte(guest.mappings().get(i)));
+        }
+        return state.machine;
+    }
+
+    /** A PMD mapping, scaled down to its first and its last page. */
+    static Machine pmdMapping(Mapping mapping) {
+        Machine machine = Machine.boot(new Bounds(1, 2, 2, 2, 1, 1, 1, Profile.DEFAULT).withOrder(1));
+        for (int i = 0; i < 2; i++) {
+            machine = i < mapping.blockFolios()
+                    ? machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()))
+                    : machine;
+            machine = machine.withPte(MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, false, false));
+        }
+        return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
+    }
+
+    private void addFrame(Pfn id, Frame frame) {
+        TagState tags =
+                frame.is(Flag.TAGGED) ? TagState.TAGGED : frame.is(Flag.TAG_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
+        machine = machine.withPage(id, new Page(0, machine.blank().tags(), tags, frame.is(Flag.EXCLUSIVE)));
+        if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
+            return;
+        }
+        machine = machine.withFolio(
+                id, Folio.of(0).withSlot(frame.slot() == GuestState.NO_SLOT ? null : slot(frame.slot())));
+        if (!frame.is(Flag.ANONYMOUS)) {
+            machine = machine.withFile(machine.file().with(Offset.of(id.index()), new FileEntry.Resident(id)));
+        } else if (frame.is(Flag.PINNED)) {
+            Mm mm = machine.mm(MM);
+            machine = machine.withMm(
+                    MM, mm.withPins(mm.pins().with(Va.of(id.index()), new PinnedPage(id, false, false))));
+        }
+    }
+
+    /** The swap cache is not searched, so a slot that only an unknown page holds counts as one of the slot cache. */
+    private void addSlot(SlotId id, GuestState.Slot slot) {
+        SlotState state = slot.use() == Use.FREE
+                ? SlotState.FREE
+                : slot.use() == Use.CACHED && machine.cachedAt(id) == null ? SlotState.IN_SLOT_CACHE : SlotState.IN_USE;
+        machine = machine.withSlot(id, new Slot(state, machine.blank()));
+        if (slot.use() == Use.SHMEM) {
+            Offset offset = Offset.of(machine.bounds().pages() + id.index());
+            machine = machine.withFile(machine.file().with(offset, new FileEntry.Swapped(id)));
+        }
+    }
+
+    private Pte pte(Mapping mapping) {
+        if (mapping.slot() != GuestState.NO_SLOT) {
+            return new Pte.Swap(slot(mapping.slot()), mapping.exclusive());
+        }
+        Pfn page =
+                Pfn.of(first(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
+        // The bits that matter are the same for every size.
+        Descriptor bits = MmuTrace.leaf(mapping.descriptor(), 4096);
+        Prot prot = bits == null || !bits.user() ? Prot.NONE : bits.writable() ? Prot.RW : Prot.RO;
+        return new Pte.Present(page, prot, bits != null && bits.tagged(), false);
+    }
+
+    private SlotId slot(long entry) {
+        return SlotId.of(first(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
+    }
+
+    private static int first(int size, IntPredicate test) {
+        for (int i = 0; i < size; i++) {
+            if (test.test(i)) {
+                return i;
+            }
+        }
+        throw new IllegalStateException("the plugin has named a frame or slot that it has not reported");
+    }
+
+    /** LRU batches, pipes and buffers hold references that cannot be counted from outside, so only too few are reported. */
+    static Accounting accounting(GuestState guest, Machine machine) {
+        List<Frame> frames = guest.frames();
+        List<GuestState.Slot> slots = guest.slots();
+        List<Pfn> pfns = machine.bounds().pfns();
+        return new Accounting(
+                IdMap.of(
+                        pfns,
+                        id -> frames.isEmpty()
+                                ? 0
+                                : (int) Math.min(frames.get(id.index()).references(), machine.references(id))),
+                IdMap.of(
+                        pfns,
+                        id -> frames.isEmpty()
+                                ? 0
+                                : (int) frames.get(id.index()).mapcount()),
+                IdMap.of(
+                        machine.bounds().slotIds(),
+                        id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count()),
+                IdMap.empty(List.of()),
+                slots.stream()
+                        .filter(slot -> slot.savedTags() && slot.use() == Use.FREE)
+                        .map(slot -> SlotId.of(slots.indexOf(slot)).toString())
+                        .toList());
+    }
+}

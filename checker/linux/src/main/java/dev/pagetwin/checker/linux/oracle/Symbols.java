@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import dev.pagetwin.checker.linux.vm.Trace;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/** The names of a kernel's functions. */
+final class Symbols {
+    private static final int DIGITS = 16;
+
+    private final NavigableMap<Long, String> names = new TreeMap<>();
+
+    /** From the text of {@code /proc/kallsyms}, which may be empty. */
+    Symbols(String kallsyms) {
+        for (String line : kallsyms.lines().toList()) {
+            String[] words = line.replace('\t', ' ').split(" ");
+            if (words.length > 2
+                    && words[0].length() == DIGITS
+                    && words[0].chars().allMatch(HexFormat::isHexDigit)) {
+                names.put(Long.parseUnsignedLong(words[0], 16), words[2]);
+            }
+        }
+    }
+
+    /** {@code function+0xoffset}, or the bare address. */
+    String frame(long address) {
+        Map.Entry<Long, String> symbol = address < 0 ? names.floorEntry(address) : null;
+        return symbol == null
+                ? "0x" + Long.toHexString(address)
+                : symbol.getValue() + "+0x" + Long.toHexString(address - symbol.getKey());
+    }
+
+    /** Without the suffix of a copy that the compiler has made. */
+    String function(long address) {
+        return frame(address).replaceFirst("[.+].*", "");
+    }
+
+    /** In the order of their instructions. */
+    List<KernelFunction> functions() {
+        List<KernelFunction> functions = new ArrayList<>();
+        names.forEach((start, name) -> {
+            Long end = names.higherKey(start);
+            if (end != null && Trace.instruction(start) < Trace.instruction(end)) {
+                functions.add(
+                        new KernelFunction(name.split("\\.", 2)[0], Trace.instruction(start), Trace.instruction(end)));
+            }
+        });
+        functions.sort(Comparator.comparingInt(KernelFunction::start));
+        return functions;
+    }
+
+    /** A line for each frame, as in the kernel's reports. */
+    String stack(long[] addresses) {
+        return LongStream.of(addresses).mapToObj(one -> " " + frame(one) + "\n").collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,133 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.html.Templates;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.cex.KernelCexText;
+import dev.pagetwin.checker.linux.oracle.BreachReport;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Memory;
+import dev.pagetwin.spec.syscall.Program;
+import dev.pagetwin.spec.syscall.Step;
+import dev.pagetwin.spec.syscall.Violation;
+import dev.pagetwin.spec.syscall.Vma;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The HTML report of a kernel counterexample. It is self-contained and has no script. */
+public final class KernelCexPage {
+    private KernelCexPage() {}
+
+    public static String html(KernelCex cex) {
+        Program program = cex.finding().program();
+        Failure failure = cex.finding().failure();
+        Violation.Mismatch value = failure.mismatch();
+        int processes = 1
+                + program.calls().stream()
+                        .mapToInt(call -> call.get(Arg.CHILD))
+                        .max()
+                        .orElse(0);
+        Map<String, Object> model = new HashMap<>();
+        model.put("title", KernelCexText.title(cex));
+        model.put("verdict", failure.text());
+        model.put("found", value == null ? "" : KernelCexText.value(value, value.found()));
+        model.put("expected", value == null ? "" : expected(value));
+        model.put("advice", failure.sensitive() ? KernelCexText.SENSITIVE : "");
+        model.put(
+                "earlier",
+                cex.finding().earlier().stream().map(Program::toString).toList());
+        model.put("setup", program.setup().toString());
+        model.put("processes", Arg.MM.words().subList(0, processes));
+        model.put("steps", steps(program, failure.call(), processes));
+        List<Map<String, Object>> events = BreachReport.events(failure.detail()).stream()
+                .map(KernelCexPage::row)
+                .toList();
+        model.put("hasEvents", !events.isEmpty());
+        model.put("events", events);
+        model.put("hasStack", !failure.detail().isEmpty());
+        model.put("stack", failure.detail().replace('\t', ' ').lines().toList());
+        List<Map<String, String>> legend = new ArrayList<>();
+        KernelCexText.legend(program).forEach((term, meaning) -> legend.add(Map.of("term", term, "meaning", meaning)));
+        model.put("legend", legend);
+        model.put("replay", cex.replay());
+        return Templates.page(KernelCexPage.class, "kernel-cex", model, "");
+    }
+
+    /** A translation that the page table does not have is marked. */
+    private static Map<String, Object> row(BreachReport.Event event) {
+        String current = event.table().split("; ")[0];
+        List<Map<String, Object>> held = Stream.of(event.tlb().split("; and "))
+                .map(one -> Map.<String, Object>of("text", one, "stale", !one.equals(current)))
+                .toList();
+        return Map.of("what", event.what(), "table", current, "held", held);
+    }
+
+    private static String expected(Violation.Mismatch value) {
+        return value.allowed().stream()
+                .map(one -> KernelCexText.value(value, one))
+                .collect(Collectors.joining(" or "));
+    }
+
+    private static List<Map<String, Object>> steps(Program program, int failing, int processes) {
+        List<Map<String, Object>> rows = new ArrayList<>();
+        Memory before = Memory.initial(program.setup());
+        int number = 1;
+        for (Step step : program.steps()) {
+            Memory after = step.predict(before);
+            if (after == null) {
+                throw new IllegalArgumentException("undefined call: " + step.first());
+            }
+            boolean fails = failing >= number && failing < number + step.calls().size();
+            List<Map<String, Object>> calls = new ArrayList<>();
+            for (Call call : step.calls()) {
+                calls.add(Map.of(
+                        "n", number, "call", call.toString(), "racing", !calls.isEmpty(), "here", number == failing));
+                number++;
+            }
+            List<Map<String, Object>> cells = new ArrayList<>();
+            for (int mm = 0; mm < processes; mm++) {
+                List<String> vmas = vmas(after, mm);
+                cells.add(Map.of("vmas", vmas, "same", vmas.equals(vmas(before, mm))));
+            }
+            rows.add(Map.of("calls", calls, "cells", cells, "fails", fails));
+            before = after;
+        }
+        return rows;
+    }
+
+    private static List<String> vmas(Memory memory, int mm) {
+        if (!memory.alive(mm)) {
+            return List.of("no process");
+        }
+        List<String> vmas = new ArrayList<>();
+        int first = 0;
+        for (int end = 1; end <= memory.pages(); end++) {
+            Vma vma = memory.vma(mm, first);
+            Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
+            if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
+                if (vma.mapped()) {
+                    vmas.add(first + (end - first > 1 ? "-" + (end - 1) : "") + " " + attributes(vma));
+                }
+                first = end;
+            }
+        }
+        return vmas.isEmpty() ? List.of("nothing mapped") : vmas;
+    }
+
+    private static String attributes(Vma vma) {
+        return (vma.has(Vma.Flag.READ) ? "r" : "-")
+                + (vma.has(Vma.Flag.WRITE) ? "w " : "- ")
+                + Output.lower(vma.backing())
+                + (vma.fileBacked() ? " off=" + vma.offset() : "")
+                + Stream.of(Vma.Flag.values())
+                        .filter(flag -> vma.has(flag) && flag != Vma.Flag.READ && flag != Vma.Flag.WRITE)
+                        .map(flag -> " " + Output.lower(flag))
+                        .collect(Collectors.joining());
+    }
+}

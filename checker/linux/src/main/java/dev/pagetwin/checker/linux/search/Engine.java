@@ -1,0 +1,78 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs jobs. Their results come in the order of their submission, so a search is the same on any engine. */
+public interface Engine extends AutoCloseable {
+    void submit(Job job);
+
+    /** Waits for the oldest job. After a stop its result may be incomplete. Throws what a {@link Runner} may. */
+    JobResult take();
+
+    /** Gives up the other jobs, and waits until their VMs are free. */
+    @Override
+    void close();
+
+    /** Runs jobs in this process. The caller is one of the threads, so its own work needs no further VM. */
+    final class Threads implements Engine {
+        private final Deque<FutureTask<JobResult>> pending = new ArrayDeque<>();
+        private final AtomicBoolean closed;
+        private final Map<Thread, Worker> workers = new ConcurrentHashMap<>();
+        private final Function<Thread, Worker> newWorker;
+        private final @Nullable ExecutorService helpers;
+
+        public Threads(Kernels kernels, int threads, Stop stop) {
+            AtomicBoolean ended = new AtomicBoolean();
+            this.closed = ended;
+            this.newWorker = any -> new Worker(kernels, () -> ended.get() || stop.requested());
+            this.helpers = threads > 1 ? Executors.newFixedThreadPool(threads - 1) : null;
+        }
+
+        @Override
+        public void submit(Job job) {
+            FutureTask<JobResult> task = new FutureTask<>(() ->
+                    workers.computeIfAbsent(Thread.currentThread(), newWorker).run(job));
+            pending.add(task);
+            if (helpers != null) {
+                helpers.execute(task);
+            }
+        }
+
+        @Override
+        public JobResult take() {
+            // A task that another thread has begun returns at once.
+            pending.stream().takeWhile(any -> !pending.element().isDone()).forEach(FutureTask::run);
+            try {
+                return pending.remove().get();
+            } catch (ExecutionException | InterruptedException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+            }
+        }
+
+        @Override
+        public void close() {
+            closed.set(true);
+            ExecutorService pool = helpers;
+            try {
+                if (pool != null) {
+                    pool.shutdown();
+                    pool.awaitTermination(1, TimeUnit.DAYS);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.observe.Answer;
+import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What a {@link Job} has found and done. The worker fills it.
+ *
+ * @param transitions each with the kernel code that its call ran
+ * @param leads the calls of whole programs, each with the code that it was the first of its program to run
+ * @param changedRaces those whose outcome the base cannot have
+ * @param errors a failure of QEMU that has cut the job short after it had found something
+ * @param coverage the instructions that ran on the kernel under test
+ * @param branches the outcomes of those that the patch has changed; those of the base have negative numbers
+ */
+public record JobResult(
+        List<Made> transitions,
+        List<Lead> leads,
+        List<Schedule> schedules,
+        List<ChangedRace> changedRaces,
+        List<Replayed> replayed,
+        List<Answered> answers,
+        List<PreemptionPoints> points,
+        List<Failed> failures,
+        List<String> errors,
+        BitSet coverage,
+        Set<Trace.Branch> branches,
+        Statistics statistics) {
+
+    public static JobResult empty() {
+        return new JobResult(
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new BitSet(),
+                new LinkedHashSet<>(),
+                new Statistics());
+    }
+
+    /** {@code key} identifies the state that it has reached; it is empty unless the pages were compared. */
+    public record Made(Transition transition, Code code, String key) {}
+
+    /** The call is the last move of the state. */
+    public record Lead(State after, Code code) {}
+
+    /**
+     * A race that has passed.
+     *
+     * @param outcome a hash of what the race left behind
+     * @param points at how many instructions the first call can be interrupted
+     */
+    public record Schedule(State from, Race race, Reach reach, Code code, int outcome, int points) {}
+
+    /** The differences are those from the same schedule on the base. */
+    public record ChangedRace(State from, Race race, List<Behaviour.Difference> differences) {}
+
+    /** Runs of a litmus test that have one outcome, with the first of them and the code that its calls ran. */
+    public record Answered(Program program, Answer answer, int count, Code code) {
+        public Answered plus(int more) {
+            return new Answered(program, answer, count + more, code);
+        }
+    }
+
+    /** The failures of a FAIL are reported like all others. The code is all that it ran, if there is no patch. */
+    public record Replayed(String name, Verdict verdict, String message, Code code) {}
+
+    /**
+     * A program that has failed on one of the kernels.
+     *
+     * @param earlier the programs that ran before it
+     * @param ours the failures of the kernel under test
+     * @param theirs that of the base, or null if it has passed or was not asked
+     */
+    public record Failed(
+            List<Program> earlier,
+            Program program,
+            List<Failure> ours,
+            @Nullable Finding theirs) {
+        public Failed(Finding finding) {
+            this(finding.earlier(), finding.program(), List.of(finding.failure()), null);
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.vm.Vm;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The kernel under test, and the one that it is compared with. Their images should keep VMs for the next user.
+ *
+ * @param features those of the kernel under test
+ */
+public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@Nullable Image base) {
+    /** Whether there is a base to compare with. */
+    public boolean compared() {
+        return base != null;
+    }
+
+    /** Whether the instructions of a patch are known. */
+    public boolean directed() {
+        return !patch.changed().isEmpty();
+    }
+}

@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs programs one after the other to the exit of their processes, and reads the leak counters. A race or an injected
+ * failure hits its place again only in the first.
+ *
+ * @param transitions those that the programs stand for, or none
+ */
+public record LeakCheck(List<Program> programs, List<Transition> transitions) implements Job {
+    /** Null if there are no transitions. */
+    public static @Nullable LeakCheck of(List<Transition> transitions, Capabilities kernel) {
+        List<Program> programs = transitions.stream()
+                .map(one -> one.space(kernel))
+                .map(space -> space.program(space.readBack()))
+                .toList();
+        return programs.isEmpty() ? null : new LeakCheck(programs, transitions);
+    }
+
+    @Override
+    public void run(Worker worker) {
+        worker.count(Statistics.CHECKED_FOR_LEAKS, test(worker, programs).size());
+        for (JobResult.Failed failed : worker.result().failures()) {
+            int index = programs.indexOf(failed.program());
+            if (0 <= index
+                    && index < transitions.size()
+                    && failed.ours().stream().anyMatch(Failure::sensitive)) {
+                Transition hidden = transitions.get(index).with(Transition.Result.FAILED_PRIVATELY);
+                worker.result().transitions().add(new JobResult.Made(hidden, Code.NONE, ""));
+            }
+        }
+    }
+
+    /** Reports all failures, and returns the outcomes. After a crash the rest starts again from the initial state. */
+    public static List<Outcome> test(Worker worker, List<Program> programs) {
+        Runner runner = worker.tested().runner();
+        List<Outcome> outcomes = new ArrayList<>();
+        List<Program> batch = new ArrayList<>();
+        for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+            if (batch.isEmpty()) {
+                runner.reset(programs.get(i).setup());
+            }
+            Outcome outcome = runner.next(programs.get(i), false);
+            outcomes.add(outcome);
+            worker.result().statistics().addChecks(outcome);
+            worker.report(batch, outcome, null);
+            if (!outcome.crashed()) {
+                batch.add(programs.get(i));
+            }
+            if (!batch.isEmpty() && (outcome.crashed() || i == programs.size() - 1)) {
+                Runner.Reading growth = outcome.crashed() ? runner.growthOf(batch) : runner.growthNow(batch);
+                worker.result().statistics().add(growth.usage());
+                locate(worker, batch, growth);
+                batch.clear();
+            }
+        }
+        return outcomes;
+    }
+
+    /** Finds the programs that have raised a leak counter or caused a late crash. */
+    private static void locate(Worker worker, List<Program> programs, Runner.Reading growth) {
+        Runner runner = worker.tested().runner();
+        Set<String> raised = Set.copyOf(growth.usage().counters().keySet());
+        Failure crash = growth.crash();
+        List<Program> ran = growth.ran();
+        if (crash != null && !ran.isEmpty()) {
+            // These programs had passed, but races go differently in another state.
+            Finding finding = new Finding(ran.subList(0, ran.size() - 1), ran.get(ran.size() - 1), crash);
+            worker.result().failures().add(new JobResult.Failed(finding));
+        } else if ((crash != null || !raised.isEmpty()) && !worker.requested()) {
+            List<Program> rest = new ArrayList<>(programs);
+            for (Program suspect : programs.size() == 1 ? List.<Program>of() : runner.suspects(programs, raised)) {
+                if (failsAfterCalls(worker, List.of(suspect))) {
+                    rest.remove(suspect);
+                }
+            }
+            if (rest.size() == programs.size()) {
+                failsAfterCalls(worker, programs);
+            } else if (!rest.isEmpty()) {
+                locate(worker, rest, runner.growthOf(rest));
+            }
+        }
+    }
+
+    private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
+        List<Program> earlier = programs.subList(0, programs.size() - 1);
+        Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
+        List<Failure> late = outcome.failures().stream()
+                .filter(failure -> failure.call() == 0)
+                .toList();
+        worker.report(earlier, new Outcome(outcome.program(), outcome.trace(), outcome.judged(), late, null), null);
+        return !late.isEmpty();
+    }
+}

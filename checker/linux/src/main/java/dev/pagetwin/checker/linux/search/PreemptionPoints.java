@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.vm.Footprint;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Where a call can be preempted. All times are values of {@link Arg#DELAY}.
+ *
+ * @param accesses the instructions that access shared kernel memory while it runs alone. On one CPU, those of an atomic
+ *     section have one time.
+ * @param unlocks the other moments worth trying first
+ * @param end the call has returned by then
+ * @param complete whether no access is missing
+ */
+public record PreemptionPoints(
+        NavigableMap<Integer, List<Integer>> accesses, List<Integer> unlocks, int end, boolean complete) {
+    /** Of the call with this index, from 0. Null unless it returns when it runs alone. */
+    public static @Nullable PreemptionPoints of(Runner runner, Program program, int index) {
+        Call setup = program.setup();
+        Call call = program.calls().get(index).with(Arg.KILL, 0);
+        List<Call> earlier = program.calls().subList(0, index);
+        Subject subject = new Subject(runner, any -> {});
+        Profile real = subject.profile(new Program(setup, earlier), call, any -> {});
+        if (real == null) {
+            return null;
+        }
+        int latency = subject.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        IntUnaryOperator delay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
+        Profile recorded = Objects.requireNonNullElse(
+                record(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
+        NavigableMap<Integer, Integer> drift = drift(recorded, real);
+        Map<Integer, Integer> sections = new HashMap<>();
+        NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
+        for (Footprint.Touch touch : recorded.footprint().touches()) {
+            Map.Entry<Integer, Integer> shift = drift.floorEntry(touch.time());
+            if (shift != null) {
+                int time = delay.applyAsInt(touch.time() + shift.getValue());
+                accesses.computeIfAbsent(
+                                setup.has(Arg.CPUS) ? time : sections.computeIfAbsent(touch.section(), any -> time),
+                                any -> new ArrayList<>())
+                        .add(touch.instruction());
+            }
+        }
+        // A load or store that does not enter the kernel has no footprint.
+        boolean complete = recorded.footprint().complete()
+                || call.type().access() && real.points().isEmpty();
+        List<Integer> unlocks = complete && !setup.has(Arg.CPUS)
+                ? List.of()
+                : real.points().stream()
+                        .map(point -> delay.applyAsInt(point.delay()))
+                        .toList();
+        return new PreemptionPoints(accesses, unlocks, delay.applyAsInt(real.length() + Math.abs(latency)), complete);
+    }
+
+    private static @Nullable Profile record(Vm.Image image, Program path, Call call) {
+        Vm.Image recording = image.recording();
+        if (recording == null) {
+            return null;
+        }
+        try (Runner recorder = new Runner(recording)) {
+            return new Subject(recorder, any -> {}).profile(path, call, any -> {});
+        }
+    }
+
+    /** Accesses are recorded on one CPU. The unlocks that both runs have tell how much later each comes on two. */
+    private static NavigableMap<Integer, Integer> drift(Profile recorded, Profile real) {
+        Map<Integer, Deque<Integer>> times = new HashMap<>();
+        real.points()
+                .forEach(point -> times.computeIfAbsent(point.context(), any -> new ArrayDeque<>())
+                        .add(point.delay()));
+        NavigableMap<Integer, Integer> drift = new TreeMap<>(Map.of(0, 0));
+        for (Trace.Point point : recorded.points()) {
+            Integer time =
+                    times.getOrDefault(point.context(), new ArrayDeque<>()).poll();
+            if (time != null) {
+                drift.put(point.delay(), time - point.delay());
+            }
+        }
+        return drift;
+    }
+
+    /** Those of the first sweep, ascending. */
+    public IntStream first() {
+        return Stream.of(List.of(0, end), List.copyOf(accesses.keySet()), unlocks)
+                .flatMap(List::stream)
+                .mapToInt(time -> time)
+                .distinct()
+                .sorted();
+    }
+
+    /** At most so many instructions, spread evenly, without those of the first sweep. */
+    public IntStream second(int limit) {
+        int count = Math.min(limit, end);
+        int[] done = first().toArray();
+        return IntStream.range(0, count)
+                .map(i -> (int) ((long) i * end / count))
+                .filter(time -> Arrays.binarySearch(done, time) < 0);
+    }
+}

@@ -1,0 +1,44 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.Trace;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * How a call or a race has met the patch.
+ *
+ * @param path a hash of the changed instructions that ran, of their branches, and of the same in the base; 0 if none ran
+ * @param context a hash of the instructions of the changed functions that ran; 0 if none did
+ * @param sites a number for each run of changed instructions and each outcome of a changed branch
+ * @param differs whether the base has another result or other page states
+ */
+public record Reach(int path, int context, List<Integer> sites, boolean differs) {
+    public static final Reach NONE = new Reach(0, 0, List.of(), false);
+
+    public static Reach of(Patch patch, Code ran, List<Trace.Branch> branches) {
+        List<Integer> sites = sites(ran.within(patch.changed()), branches).toList();
+        return new Reach(hash(sites), ran.within(patch.functions()).path(), sites, false);
+    }
+
+    /** A patch that deletes a condition has no branch to tell apart the cases that it treats alike. The base still has it. */
+    Reach withBase(Code old, List<Trace.Branch> branches, boolean other) {
+        List<Integer> all = new ArrayList<>(sites);
+        sites(old, branches).forEach(site -> all.add(~site));
+        return new Reach(hash(all), context, all, other);
+    }
+
+    private static Stream<Integer> sites(Code changed, List<Trace.Branch> branches) {
+        return Stream.concat(
+                        IntStream.of(changed.bounds()).mapToObj(bound -> 3 * bound),
+                        branches.stream().map(branch -> 3 * branch.instruction() + (branch.taken() ? 2 : 1)))
+                .distinct()
+                .sorted();
+    }
+
+    private static int hash(List<Integer> sites) {
+        return sites.isEmpty() ? 0 : sites.hashCode() << 1 | 1;
+    }
+}

@@ -1,0 +1,89 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.observe.Behaviour;
+import dev.pagetwin.checker.linux.observe.Costs;
+import dev.pagetwin.checker.linux.observe.PageState;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.Optional;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * One call in one state, and how it went.
+ *
+ * @param program the calls that reach the state, and then this one
+ * @param steps what it costs to run that program
+ * @param pages as observed after the call; empty if they were not
+ * @param differences from the base, including those that depend on timing
+ * @param cost null unless it was compared
+ */
+public record Transition(
+        State from,
+        Move move,
+        Program program,
+        Reach reach,
+        int steps,
+        Result result,
+        List<PageState> pages,
+        List<Behaviour.Difference> differences,
+        @Nullable Costs cost) {
+
+    /** What the search did with a transition. Of two results, the later in this order counts. */
+    public enum Result {
+        /** The call did not run the patch, so its effect was not looked at. */
+        MISSED_PATCH,
+        PASSED,
+        /** The program ended early for a reason that the specification allows. */
+        ABANDONED,
+        /** It has passed on both kernels, and all observables were compared. */
+        COMPARED,
+        FAILED,
+        /** It may be a security bug, so no report may name the call. */
+        FAILED_PRIVATELY
+    }
+
+    public Call call() {
+        return program.calls().get(program.calls().size() - 1);
+    }
+
+    /** How far its state is from the default. A call counts like two values. */
+    int size() {
+        return from.start().unusual().size() + 2 * from.depth();
+    }
+
+    public boolean idle() {
+        return move.equals(Move.IDLE);
+    }
+
+    public State after() {
+        return idle() ? from : from.then(move);
+    }
+
+    /** It is computed again, since the VMAs after each transition would take much memory. */
+    public AddressSpace space(Capabilities kernel) {
+        return Optional.ofNullable(AddressSpace.of(kernel, from.then(move))).orElseThrow();
+    }
+
+    Transition with(Result other) {
+        return new Transition(from, move, program, reach, steps, other, List.of(), List.of(), null);
+    }
+
+    public boolean failed() {
+        return result == Result.FAILED || result == Result.FAILED_PRIVATELY;
+    }
+
+    public boolean ranPatch() {
+        return reach.path() != 0;
+    }
+
+    /** Whether the two kernels are in comparable states after some calls. */
+    public static boolean comparable(List<Move> moves) {
+        return moves.stream().noneMatch(move -> move.injected() || move.has(CallRow.Flag.NOT_COMPARED));
+    }
+}

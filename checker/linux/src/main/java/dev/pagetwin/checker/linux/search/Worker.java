@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.linux.search;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.ProgramSlice;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Runs jobs, one at a time, and gives each the kernels and its result to fill. It holds VMs only during a job. */
+public final class Worker implements Stop {
+    private final Kernels kernels;
+    private final Stop stop;
+    private final Runner testedRunner;
+    private final @Nullable Runner baseRunner;
+    private final Map<Integer, Integer> latencies = new HashMap<>();
+    private JobResult result = JobResult.empty();
+    private Subject tested;
+    private @Nullable Subject base;
+
+    public Worker(Kernels kernels, Stop stop) {
+        Vm.Image unpatched = kernels.base();
+        this.kernels = kernels;
+        this.stop = stop;
+        this.testedRunner = new Runner(kernels.tested());
+        this.baseRunner = unpatched == null ? null : new Runner(unpatched);
+        this.tested = new Subject(testedRunner, any -> {});
+    }
+
+    /** Throws what a {@link Runner} may. */
+    public JobResult run(Job job) {
+        result = JobResult.empty();
+        try (Runner ours = testedRunner;
+                @Nullable Runner theirs = baseRunner) {
+            ours.coverage().clear();
+            tested = new Subject(ours, outcome -> {
+                result.statistics().addChecks(outcome);
+                result.branches().addAll(outcome.trace().branches());
+            });
+            base = theirs == null ? null : new Subject(theirs, this::addOldBranches);
+            if (!requested()) {
+                job.run(this);
+            }
+            result.coverage().or(ours.coverage());
+            count(Statistics.STEPS, SearchBudget.JOB_OVERHEAD + steps());
+        } catch (GuestException e) {
+            if (result.failures().isEmpty()) {
+                throw e;
+            }
+            result.errors().add(String.valueOf(e.getMessage()));
+        }
+        return result;
+    }
+
+    private void addOldBranches(Outcome outcome) {
+        outcome.trace()
+                .branches()
+                .forEach(old -> result.branches().add(new Trace.Branch(~old.instruction(), old.taken())));
+    }
+
+    public Kernels kernels() {
+        return kernels;
+    }
+
+    public Subject tested() {
+        return tested;
+    }
+
+    public @Nullable Subject base() {
+        return base;
+    }
+
+    public JobResult result() {
+        return result;
+    }
+
+    /** See {@link Subject#profile}; of the kernel under test. */
+    public @Nullable Profile profile(Program path, Call call) {
+        return tested.profile(path, call, outcome -> report(List.of(), outcome, null));
+    }
+
+    /** See {@link Subject#latency}; of the kernel under test. */
+    public int latency(int cpus) {
+        Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
+        return latencies.computeIfAbsent(cpus, any -> tested.latency(Race.onCpus(setup, cpus)));
+    }
+
+    /** Whether the job has used so many steps, or is to stop. */
+    public boolean spent(long limit) {
+        return steps() >= limit || requested();
+    }
+
+    private long steps() {
+        return tested.steps() + (base == null ? 0 : base.steps());
+    }
+
+    @Override
+    public boolean requested() {
+        return stop.requested();
+    }
+
+    public void count(String name, long count) {
+        result.statistics().add(name, count);
+    }
+
+    /** Reports the failures of a program on either kernel, if it has any. {@code theirs} is null if the base was not asked. */
+    public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
+        Failure ofBase = theirs == null ? null : theirs.failure();
+        if (ours.failure() != null || ofBase != null) {
+            Finding finding = theirs == null || ofBase == null ? null : new Finding(theirs.program(), ofBase);
+            result.failures().add(new JobResult.Failed(List.copyOf(earlier), ours.program(), ours.failures(), finding));
+        }
+    }
+
+    /** Runs a whole program on the kernel under test, and counts its checks. */
+    public Outcome runWhole(Program program) {
+        Outcome outcome = tested.runner().run(program);
+        result.statistics().addChecks(outcome);
+        return outcome;
+    }
+
+    /** Runs a whole program on the base too, if it may have a regression. */
+    public void compare(Outcome ours) {
+        Subject theirs = base;
+        if (theirs != null && Regression.possible(ours, 1)) {
+            compare(ours, theirs.runner().run(ours.program()));
+        }
+    }
+
+    /** Reports a call that works only on the base, if there is one. */
+    public void compare(Outcome ours, Outcome theirs) {
+        count(Statistics.CHECKED_FOR_REGRESSIONS, 1);
+        Failure regression = Regression.between(theirs, ours);
+        if (regression != null) {
+            Finding finding = new Finding(ProgramSlice.through(ours.program(), regression.call()), regression);
+            result.failures().add(new JobResult.Failed(finding));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import dev.pagetwin.checker.common.host.Digest;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The {@link Kernels} of a search, in a form that can be sent to another machine, or name a directory.
+ *
+ * @param base the kernel without the patch under test, or null
+ */
+public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel, Patch patch) {
+    /** Another version of pagetwin may plan, observe or judge otherwise. */
+    private static final String VERSION = version();
+
+    /** Of all that the result of a job depends on. */
+    String digest() {
+        VmConfig unpatched = base;
+        return Digest.of(
+                VERSION,
+                digest(vm),
+                unpatched == null ? "" : digest(unpatched),
+                kernel.missing().keySet().toString(),
+                Codec.encode(patch));
+    }
+
+    private static String digest(VmConfig vm) {
+        return Digest.of(
+                Digest.of(bytes(vm.image())),
+                Digest.of(bytes(vm.initramfs())),
+                vm.host().qemuVersion().toString(),
+                vm.parameters(),
+                vm.settings().toString());
+    }
+
+    /** Of the jar. Classes in a directory have none. */
+    private static String version() {
+        try {
+            CodeSource code = Campaign.class.getProtectionDomain().getCodeSource();
+            Path jar = Path.of(
+                    code == null ? URI.create("file:/") : code.getLocation().toURI());
+            return Files.isRegularFile(jar) ? Digest.of(bytes(jar)) : "";
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    static byte[] bytes(Path input) {
+        try {
+            return Files.readAllBytes(input);
+        } catch (IOException e) {
+            throw new BadInput(input + ": cannot be read, " + Output.reason(e));
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import dev.pagetwin.checker.common.cluster.Cluster;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.setup.KernelCache;
+import dev.pagetwin.checker.linux.setup.Mirror;
+import dev.pagetwin.checker.linux.vm.GuestException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs again. */
+public final class ClusterEngine implements Engine {
+    private final Cluster cluster;
+    private final int width;
+    private final Shipment shipment;
+    private final Cluster.Callback driver;
+    private final List<Job> waiting = new ArrayList<>();
+    private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
+
+    /** Workers in this process use {@code cache}; the others have their own. {@code width} tasks run at a time. */
+    public ClusterEngine(Cluster cluster, int width, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
+        HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
+        Stream.concat(Stream.of(campaign.vm()), Stream.ofNullable(campaign.base()))
+                .flatMap(vm -> Stream.of(vm.image(), vm.initramfs()))
+                .forEach(file -> files.computeIfAbsent(file.toString(), name -> cluster.share(Campaign.bytes(file))));
+        this.cluster = cluster;
+        this.width = width;
+        this.shipment = new Shipment(
+                UUID.randomUUID(),
+                Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
+                files);
+        this.driver = cluster.callback(any -> String.valueOf(stop.requested()));
+    }
+
+    @Override
+    public void submit(Job job) {
+        waiting.add(job);
+    }
+
+    @Override
+    public JobResult take() {
+        if (ready.isEmpty()) {
+            runWaiting();
+        }
+        return ready.remove().orThrow();
+    }
+
+    /** The jobs are dealt out in turn, since neighbours are equally slow. */
+    private void runWaiting() {
+        int tasks = Math.min(width, waiting.size());
+        List<RemoteBatch> dealt = IntStream.range(0, tasks)
+                .mapToObj(first -> IntStream.iterate(first, i -> i < waiting.size(), i -> i + tasks)
+                        .mapToObj(waiting::get)
+                        .toList())
+                .map(jobs -> new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), driver))
+                .toList();
+        try {
+            List<String[]> replies = cluster.run(dealt);
+            for (int i = 0; i < waiting.size(); i++) {
+                ready.add(Codec.decode(replies.get(i % tasks)[i / tasks], RemoteBatch.Reply.class));
+            }
+            waiting.clear();
+        } catch (IOException e) {
+            throw new GuestException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public void close() {
+        driver.close();
+        shipment.release();
+    }
+}

@@ -1,0 +1,141 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonDeserializationContext;
+import com.google.gson.JsonDeserializer;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonSerializationContext;
+import com.google.gson.JsonSerializer;
+import com.google.gson.TypeAdapter;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.Function;
+
+/** The records of a search as one line of JSON, with programs as text. */
+final class Codec {
+    private static final RecordFormat FORMAT = new RecordFormat(new GsonBuilder()
+            .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
+            .registerTypeAdapter(Call.class, asText(Call::toString, Call::parse))
+            .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
+            .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
+            .registerTypeAdapter(BitSet.class, asText(Codec::ranges, Codec::bits))
+            .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
+            .registerTypeAdapter(State.class, asText(State::toString, State::parse))
+            .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
+            .registerTypeHierarchyAdapter(
+                    KernelInput.class, asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::input))
+            .registerTypeAdapter(Job.class, new JobAdapter()));
+
+    /** Jobs of any strategies. */
+    record Jobs(List<Job> jobs) {}
+
+    /** A job is the name of its record, and that record. */
+    private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
+        @Override
+        public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
+            JsonObject json = new JsonObject();
+            json.add(job.getClass().getName(), context.serialize(job));
+            return json;
+        }
+
+        @Override
+        public Job deserialize(JsonElement json, Type type, JsonDeserializationContext context) {
+            Map.Entry<String, JsonElement> only =
+                    json.getAsJsonObject().entrySet().iterator().next();
+            try {
+                return context.deserialize(
+                        only.getValue(),
+                        Class.forName(only.getKey(), false, Job.class.getClassLoader())
+                                .asSubclass(Job.class));
+            } catch (ClassNotFoundException | ClassCastException e) {
+                throw new JsonParseException(e);
+            }
+        }
+    }
+
+    /** From its name, a NUL and its text. */
+    private static KernelInput input(String text) {
+        String[] parts = text.split("\0", 2);
+        try {
+            return KernelCex.recognizes(parts[1])
+                    ? new KernelInput.Calls(parts[0], KernelCex.parse(parts[0], parts[1]))
+                    : new KernelInput.Steps(parts[0], Counterexamples.parse(parts[0], parts[1]));
+        } catch (CexException e) {
+            throw new IllegalArgumentException(e);
+        }
+    }
+
+    private Codec() {}
+
+    static String encode(Record value) {
+        return FORMAT.encode(value);
+    }
+
+    /** Throws {@link FormatException} unless this version of pagetwin could have written the text. */
+    static <T extends Record> T decode(String text, Class<T> type) {
+        return FORMAT.decode(text, type);
+    }
+
+    /** The lengths of the gaps and of the runs of set bits, in turn. Coverage has few, among millions of bits. */
+    private static String ranges(BitSet bits) {
+        StringJoiner lengths = new StringJoiner(" ");
+        for (int end = 0, start; (start = bits.nextSetBit(end)) >= 0; ) {
+            lengths.add(Integer.toString(start - end));
+            end = bits.nextClearBit(start);
+            lengths.add(Integer.toString(end - start));
+        }
+        return lengths.toString();
+    }
+
+    private static BitSet bits(String ranges) {
+        BitSet bits = new BitSet();
+        String[] lengths = ranges.split(" ");
+        for (int i = 1, end = 0; i < lengths.length; i += 2) {
+            int start = end + Integer.parseInt(lengths[i - 1]);
+            end = start + Integer.parseInt(lengths[i]);
+            if (start < 0 || end < start) {
+                throw new IllegalArgumentException("found a negative length");
+            }
+            bits.set(start, end);
+        }
+        return bits;
+    }
+
+    private static <T> TypeAdapter<T> asText(Function<T, String> print, Function<String, T> parse) {
+        return new TypeAdapter<T>() {
+            @Override
+            public void write(JsonWriter out, T value) throws IOException {
+                out.value(print.apply(value));
+            }
+
+            @Override
+            public T read(JsonReader in) throws IOException {
+                try {
+                    return parse.apply(in.nextString());
+                } catch (IllegalArgumentException e) {
+                    throw new JsonParseException(e);
+                }
+            }
+        }.nullSafe();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonParseException;
+import dev.pagetwin.checker.common.host.Digest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * A record as one line of JSON. A file holds it as {@code {"checksum":"...","content":RECORD}}.
+ *
+ * <p>Input is untrusted. Only text that this version could have written is accepted, so the record's declaration is
+ * the whole format. Anything else throws {@link FormatException}. The caller checks the values.
+ */
+public final class RecordFormat {
+
+    private static final String CONTENT = "\",\"content\":";
+    private static final String END = "}\n";
+
+    private final Gson gson;
+
+    public RecordFormat(GsonBuilder adapters) {
+        this.gson = adapters.serializeNulls().disableHtmlEscaping().create();
+    }
+
+    public String encode(Record value) {
+        return gson.toJson(value);
+    }
+
+    public <T extends Record> T decode(String json, Class<T> type) {
+        T value;
+        try {
+            value = gson.fromJson(json, type);
+        } catch (JsonParseException | NumberFormatException e) {
+            throw otherFormat();
+        }
+        // Gson ignores unknown and missing fields.
+        if (value == null || !encode(value).equals(json)) {
+            throw otherFormat();
+        }
+        return value;
+    }
+
+    private static FormatException otherFormat() {
+        return new FormatException("found another format, expected that of this version of pagetwin");
+    }
+
+    /** The contents of a file for the result of {@link #encode}. */
+    public static byte[] withChecksum(String json) {
+        return wrap(json).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String wrap(String json) {
+        return "{\"checksum\":\"" + Digest.of(json) + CONTENT + json + END;
+    }
+
+    /** Reads a file of at most {@code limit} bytes, and returns the text for {@link #decode}. */
+    public static String read(Path file, int limit) throws IOException {
+        byte[] bytes;
+        try (InputStream in = Files.newInputStream(file)) {
+            bytes = in.readNBytes(limit + 1);
+        }
+        if (bytes.length > limit) {
+            throw new FormatException("found more than " + limit + " bytes, expected a checkpoint");
+        }
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        int start = text.indexOf(CONTENT);
+        if (start < 0) {
+            throw otherFormat();
+        }
+        String json = text.endsWith(END) ? text.substring(start + CONTENT.length(), text.length() - END.length()) : "";
+        if (!text.equals(wrap(json))) {
+            throw new FormatException("found a wrong checksum, expected an undamaged checkpoint");
+        }
+        return json;
+    }
+}

@@ -1,0 +1,46 @@
+package dev.pagetwin.checker.linux.search.campaign;
+
+import dev.pagetwin.checker.common.host.AtomicFile;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.Output;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Keeps records about one {@link Campaign} in a directory. Only the owner can read it, since it may hold security bugs. */
+public final class Store {
+    private static final int MAX_BYTES = 1 << 28;
+
+    private final Path directory;
+    private final Consumer<String> problems;
+    private boolean writable = true;
+
+    /** Another campaign gets another subdirectory. {@code problems} gets a line if that cannot be written. */
+    public Store(Path parent, Campaign campaign, Consumer<String> problems) {
+        this.directory = parent.resolve("search-" + campaign.digest());
+        this.problems = problems;
+    }
+
+    /** Null if the file is missing or damaged. Its work is then done again. */
+    public <T extends Record> @Nullable T read(String name, Class<T> type) {
+        try {
+            return Codec.decode(RecordFormat.read(directory.resolve(name), MAX_BYTES), type);
+        } catch (IOException | FormatException absentOrDamaged) {
+            return null;
+        }
+    }
+
+    /** Replaces the file atomically. */
+    public void write(String name, Record content) {
+        try {
+            if (writable) {
+                Directories.createPrivate(directory);
+                AtomicFile.write(directory.resolve(name), RecordFormat.withChecksum(Codec.encode(content)));
+            }
+        } catch (IOException e) {
+            writable = false;
+            problems.accept(directory + ": cannot be written, " + Output.reason(e));
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.CallRow.Condition;
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.Set;
+
+/** Turns the weights of the call table into those of one program. Arrays are indexed by the ordinal of the type. */
+final class CallWeights {
+    static final int COMMON = 30;
+
+    private static final List<CallRow> ROWS = CallTable.rows();
+    private static final List<String> FAMILIES = List.of("uffd", "vma", "swap", "sharing", "file");
+
+    private CallWeights() {}
+
+    static int[] draw(Dice dice, Set<Condition> program) {
+        int keptInEight = dice.of(1, 2, 3, 5);
+        int[] weights = new int[ROWS.size()];
+        for (CallRow row : ROWS) {
+            int weight = row.has(CallRow.Flag.RARE) && !dice.oneIn(8)
+                    ? 0
+                    : row.weight().in(program);
+            boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.below(8) < keptInEight + (weight >= 16 ? 2 : 0);
+            weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
+        }
+        String family = dice.of(FAMILIES);
+        ROWS.stream()
+                .filter(row -> row.family().equals(family))
+                .forEach(row -> weights[row.type().ordinal()] *= 3);
+        // Calls that are of little use alone bring their partners.
+        follow(weights, CallType.FORK, CallType.EXIT, 4);
+        follow(weights, CallType.FORK, CallType.RECLAIM, program.contains(Condition.HUGETLB) ? 100 : 3);
+        follow(weights, CallType.DMA, CallType.PIN, 3);
+        follow(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
+        return weights;
+    }
+
+    private static void follow(int[] weights, CallType leader, CallType follower, int divisor) {
+        weights[follower.ordinal()] = Math.max(weights[follower.ordinal()], weights[leader.ordinal()] / divisor);
+    }
+}

@@ -1,0 +1,195 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Agenda;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.Profile;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Fails each allocation and each swap I/O of a call in turn, and kills its process in it. A new path gets a leak check. */
+public final class FaultInjection implements Strategy {
+    /** The further allocations of a call are mostly a loop over its pages. */
+    private static final int MAX_FAILURES = 24;
+
+    /** While changed code has not run, one call of each type goes on up to this allocation. */
+    private static final int LAST_FAILURE = 160;
+
+    private static final int KILLS = 4;
+
+    /** What fails, in the order of a transition's turns. */
+    enum Fault {
+        ALLOCATION_OR_IO,
+        KILL,
+        /** After an I/O error the specification lets a call fail for good, so this is judged more strictly. */
+        ALLOCATION
+    }
+
+    private final Corpus corpus;
+    private final Dice dice;
+    private final Deque<State> seeds;
+    private final Agenda calls;
+    private final Agenda errorPaths;
+    private final Map<CallType, State> longSweeps = new EnumMap<>(CallType.class);
+    private final Deque<Sweep> unfinished = new ArrayDeque<>();
+    private int turn;
+    private long sweeps;
+    private long injected;
+    private long capped;
+
+    /** {@code seeds} are the programs of the index that enter a changed function. Some do so only on an error path. */
+    public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
+        this.corpus = corpus;
+        this.dice = dice;
+        this.seeds = seeds.stream()
+                .filter(seed -> seed.last().injected())
+                .map(seed ->
+                        seed.before().then(seed.last().with(Arg.FAIL_NTH, 0).with(Arg.DELAY, 0)))
+                .distinct()
+                .collect(Collectors.toCollection(ArrayDeque::new));
+        this.calls = new Agenda(
+                corpus,
+                Fault.values().length,
+                one -> !one.idle()
+                        && !one.move().injected()
+                        && !one.call().has(Arg.ERROR)
+                        && !one.move().has(CallRow.Flag.NO_INJECTION));
+        this.errorPaths =
+                new Agenda(corpus, 1, one -> one.move().injected() && one.result() != Transition.Result.MISSED_PATCH);
+    }
+
+    @Override
+    public @Nullable Job next() {
+        Job job = turn++ % 3 == 0 ? null : leakCheck();
+        job = job == null ? sweep() : job;
+        return job == null ? leakCheck() : job;
+    }
+
+    private @Nullable Job leakCheck() {
+        return LeakCheck.of(errorPaths.next(1), corpus.kernels().features());
+    }
+
+    private @Nullable Job sweep() {
+        if (!unfinished.isEmpty()) {
+            return unfinished.remove();
+        }
+        Agenda.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.next() : null;
+        if (next == null) {
+            State seed = seeds.poll();
+            return seed == null ? null : sweep(seed.before(), seed.last());
+        }
+        State from = next.transition().from();
+        Move move = next.transition().move();
+        List<Dimension.Value> wanted =
+                List.of(Dimension.value("io=fallible"), from.start().get("folio"));
+        StartState fallible = corpus.valid().vary(from.start(), wanted);
+        return switch (Fault.values()[next.earlier()]) {
+            case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
+            // Another process has to be left.
+            case KILL -> sweep(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
+            case ALLOCATION -> sweep(from, move);
+        };
+    }
+
+    private Job sweep(State from, Move move) {
+        return new Sweep(from, move, dice.seed(), corpus.indexing() ? Visit.Checks.DIRECTED : Visit.Checks.READ_BACK);
+    }
+
+    /** With {@link Arg#KILL} it tries a few delays, and else each value of {@link Arg#FAIL_NTH} after the move's. */
+    record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
+        @Override
+        public void run(Worker worker) {
+            Visit visit = Visit.enter(worker, from);
+            if (visit != null && move.call().has(Arg.KILL)) {
+                kill(worker, visit);
+            } else if (visit != null) {
+                fail(worker, visit);
+            }
+        }
+
+        private void fail(Worker worker, Visit visit) {
+            int done = move.call().get(Arg.FAIL_NTH);
+            for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(4 * SearchBudget.JOB); nth++) {
+                Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
+                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
+                if (outcome == null || outcome.crashed()) {
+                    return;
+                }
+            }
+            worker.count(Statistics.CAPPED, 1);
+        }
+
+        private void kill(Worker worker, Visit visit) {
+            AddressSpace space = visit.space();
+            Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
+            Dice dice = new Dice(seed);
+            for (int i = 0; profile != null && i < KILLS && !worker.spent(SearchBudget.JOB); i++) {
+                Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
+                worker.count(Statistics.INJECTED, outcome == null ? 0 : 1);
+            }
+        }
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        sweeps += job instanceof Sweep ? 1 : 0;
+        injected += result.statistics().get(Statistics.INJECTED);
+        if (job instanceof Sweep sweep && result.statistics().get(Statistics.CAPPED) > 0) {
+            int more = (int) result.statistics().get(Statistics.INJECTED);
+            int done = sweep.move.call().get(Arg.FAIL_NTH) + more;
+            if (more > 0
+                    && done < LAST_FAILURE
+                    && corpus.kernels()
+                                    .patch()
+                                    .changed()
+                                    .missingIn(corpus.total().coverage())
+                            > 0
+                    && longSweeps
+                            .computeIfAbsent(sweep.move.type(), any -> sweep.from)
+                            .equals(sweep.from)) {
+                unfinished.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, done), sweep.seed, sweep.checks));
+            } else {
+                capped++;
+            }
+        }
+    }
+
+    /** The calls that wait are taken to have as many as the others. */
+    @Override
+    public long possible() {
+        return injected + (calls.waiting() + seeds.size()) * injected / Math.max(1, sweeps);
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return new TreeMap<>(Map.of(
+                "leak checks of error paths",
+                errorPaths.waiting(),
+                "calls with further failures to inject",
+                capped + unfinished.size() + calls.waiting() + seeds.size()));
+    }
+}

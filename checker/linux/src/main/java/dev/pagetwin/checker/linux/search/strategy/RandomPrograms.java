@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.search.Agenda;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Subject;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.state.Race;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs long programs with arbitrary ranges and values, from a start state or from a state in which the patch runs. A
+ * call that reaches new code is made again as a transition, and so joins the corpus.
+ */
+public final class RandomPrograms implements Strategy {
+    private static final int PROGRAMS = 4, CALLS = 30;
+
+    private final Corpus corpus;
+    private final List<StartState> starts;
+    private final Dice dice;
+    private final Agenda states;
+    private final BitSet ran = new BitSet();
+    private final Set<CallType> reaching = EnumSet.noneOf(CallType.class);
+    private final Deque<State> leads = new ArrayDeque<>();
+    private int batches;
+
+    public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
+        this.corpus = corpus;
+        this.starts = starts;
+        this.dice = dice;
+        this.states = new Agenda(
+                corpus,
+                Integer.MAX_VALUE,
+                one -> !one.move().injected() && one.from().depth() < CALLS);
+    }
+
+    @Override
+    public @Nullable Job next() {
+        if (!leads.isEmpty()) {
+            return join(leads.remove());
+        }
+        List<State> from = new ArrayList<>();
+        Set<CallType> favoured = new TreeSet<>();
+        for (Transition one : states.next(PROGRAMS / 2)) {
+            from.add(dice.oneIn(2) ? one.from() : one.after());
+            favoured.add(one.move().type());
+        }
+        while (from.size() < PROGRAMS) {
+            from.add(new State(dice.of(starts)));
+        }
+        // The first use of each swap device looks like a leak, which takes further runs to refute.
+        List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
+        from.replaceAll(state -> new State(
+                Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
+        // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
+        from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
+        int cpus = corpus.indexing()
+                ? 1
+                : SearchBudget.cpus(2 * ++batches, corpus.kernels().features());
+        return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
+    }
+
+    /** Most of the earlier calls do not matter, so the lead is first made after only the last few. */
+    private static Job join(State lead) {
+        List<Move> earlier = lead.before().moves();
+        return new Visit.Tour(
+                IntStream.of(1, 4, earlier.size())
+                        .map(count -> Math.max(0, earlier.size() - count))
+                        .distinct()
+                        .mapToObj(first -> new State(lead.start(), earlier.subList(first, earlier.size())))
+                        .map(state -> new Visit.Plan(state, List.of(lead.last()), Visit.Checks.DIRECTED))
+                        .toList(),
+                SearchBudget.JOB);
+    }
+
+    /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
+    record Batch(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
+        private record Start(State state, int calls) {}
+
+        @Override
+        public void run(Worker worker) {
+            Capabilities kernel = worker.kernels().features();
+            Dice dice = new Dice(seed);
+            List<Start> starts = new ArrayList<>();
+            List<Program> programs = new ArrayList<>();
+            for (State state : from) {
+                AddressSpace space = AddressSpace.of(kernel, state);
+                if (space != null) {
+                    Program start = space.program();
+                    // No transition has I/O that runs beside the program.
+                    Call setup = cpus == 1
+                            ? start.setup()
+                            : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
+                    starts.add(new Start(state, start.calls().size()));
+                    programs.add(
+                            ProgramGenerator.after(new Program(setup, start.calls()), CALLS, favoured, kernel, dice));
+                }
+            }
+            List<Outcome> outcomes = LeakCheck.test(worker, programs);
+            for (int i = 0; i < outcomes.size() && !worker.requested(); i++) {
+                Outcome outcome = outcomes.get(i);
+                worker.result().statistics().add(outcome);
+                if (outcome.failure() == null) {
+                    addLeads(worker, starts.get(i), outcome);
+                    compare(worker, outcome);
+                }
+            }
+        }
+
+        private void addLeads(Worker worker, Start start, Outcome outcome) {
+            State state = start.state;
+            for (int call = start.calls + 1; call <= outcome.judged(); call++) {
+                state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
+                Code code = outcome.trace().code(call, call);
+                code = worker.kernels().directed()
+                        ? code.within(worker.kernels().patch().functions())
+                        : code;
+                if (!code.isEmpty()) {
+                    worker.result().leads().add(new JobResult.Lead(state, code));
+                }
+            }
+        }
+
+        /** Without all that entitles two kernels to differ: see {@link Compatibility#comparableCalls}. */
+        private static void compare(Worker worker, Outcome outcome) {
+            Subject base = worker.base();
+            Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
+            Program program = new Program(setup, outcome.program().calls());
+            if (base != null && Regression.possible(outcome, 1)) {
+                Outcome theirs = base.runner().run(program);
+                // Ours has run after other programs.
+                Outcome ours = Regression.between(theirs, outcome) == null
+                        ? outcome
+                        : worker.tested().runner().run(program);
+                worker.report(List.of(), ours, null);
+                worker.compare(ours, theirs);
+            }
+        }
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        ran.or(corpus.ranByCalls());
+        List<JobResult.Lead> best = result.leads().stream()
+                .sorted(Comparator.comparingInt(lead -> -lead.code().missingIn(ran)))
+                .toList();
+        for (int i = 0; i < best.size() && leads.size() < PROGRAMS; i++) {
+            JobResult.Lead lead = best.get(i);
+            Move move = lead.after().last();
+            boolean hit =
+                    !lead.code().within(corpus.kernels().patch().changed()).isEmpty();
+            if (lead.code().addTo(ran) | (hit && reaching.add(move.type()))) {
+                leads.add(lead.after());
+            }
+        }
+    }
+}

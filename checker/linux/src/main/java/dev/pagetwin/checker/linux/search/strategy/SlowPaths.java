@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.pagetwin.checker.linux.search.strategy;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.search.Agenda;
+import dev.pagetwin.checker.linux.search.Corpus;
+import dev.pagetwin.checker.linux.search.Job;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.LeakCheck;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Worker;
+import dev.pagetwin.checker.linux.state.AddressSpace;
+import dev.pagetwin.checker.linux.state.Dimension;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.vm.Code;
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs what needs a larger guest, and costs as much as hundreds of calls. With a patch, a path is taken only if the
+ * patch changes one of its files, or if one trial of it runs changed code that nothing else has.
+ */
+public final class SlowPaths implements Strategy {
+    private static final int GIGANTIC_PER_JOB = 8;
+    private static final String RESUMED = Statistics.PROMISE + Feature.HIBERNATION;
+    private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
+
+    /** Hibernation saves the tags of page frames, so these dimensions matter, in this order. */
+    private static final List<String> DIMENSIONS =
+            List.of("folio", "guest", "place", "backing", "contents", "tags", "sharing", "vma");
+
+    enum Path {
+        HIBERNATION(Feature.HIBERNATION, "^kernel/power/|^arch/arm64/.*(hibernate|suspend|sleep|trans_pgd|/mte\\.)"),
+        GIGANTIC(Feature.GIGANTIC, "hugetlb");
+
+        final Feature feature;
+        final Pattern files;
+
+        Path(Feature feature, String files) {
+            this.feature = feature;
+            this.files = Pattern.compile(files);
+        }
+    }
+
+    private final Corpus corpus;
+    private final Capabilities kernel;
+    private final long start;
+    private final Set<Path> reached = EnumSet.noneOf(Path.class);
+    private final Deque<Path> untried = new ArrayDeque<>();
+    private final Deque<Run> hibernations = new ArrayDeque<>();
+    private final Agenda onHugetlb;
+    private final Set<Path> running = EnumSet.noneOf(Path.class);
+    private BitSet ranBefore = new BitSet();
+    private long abandoned;
+    private boolean resumes = true;
+
+    /**
+     * @param files those that the patch changes, relative to the tree
+     * @param asked whether the user wants all paths, whatever the patch
+     */
+    public SlowPaths(Corpus corpus, Collection<String> files, boolean asked) {
+        this.corpus = corpus;
+        this.kernel = corpus.kernels().features();
+        this.start = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
+        this.onHugetlb = new Agenda(
+                corpus, 1, one -> one.program().uses(Arg.HUGETLB) && !one.move().injected());
+        for (Path path : Path.values()) {
+            if (kernel.has(path.feature)) {
+                boolean named = files.stream().anyMatch(path.files.asPredicate());
+                (asked || named || files.isEmpty() ? reached : untried).add(path);
+            }
+        }
+        planHibernations();
+    }
+
+    /** Few will run. So the promise's many kinds of page come first, and the dimensions take turns with their least usual values. */
+    private void planHibernations() {
+        Promise.ALL.stream()
+                .flatMap(promise -> promise.programs().stream())
+                .filter(program -> program.uses(Arg.RAM) && kernel.lacks(program) == null)
+                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), false)));
+        List<Dimension.Value> values = new ArrayList<>();
+        DIMENSIONS.forEach(name -> values.addAll(valuesLike(StartState.DEFAULT.get(name))));
+        values.sort(Comparator.comparingInt(
+                value -> valuesLike(value).size() - valuesLike(value).indexOf(value)));
+        Deque<Call> endings = new ArrayDeque<>(
+                List.of(HIBERNATE.with(Arg.FAIL_NTH, 8), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
+        StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
+        values.stream()
+                .flatMap(value -> Stream.ofNullable(corpus.valid().vary(StartState.DEFAULT, List.of(value))))
+                .filter(one -> !one.is("tags=none") || one.is("guest=tagging"))
+                .distinct()
+                .forEach(one -> {
+                    hibernation(one, HIBERNATE, false);
+                    Stream.ofNullable(endings.poll()).forEach(call -> hibernation(manyPages, call, true));
+                });
+    }
+
+    private static List<Dimension.Value> valuesLike(Dimension.Value value) {
+        return Dimension.ALL.get(value.dimension()).values();
+    }
+
+    private void hibernation(StartState in, Call call, boolean leaks) {
+        Stream.ofNullable(program(new State(in), setup -> setup.with(Arg.RAM, "large"), List.of(call)))
+                .forEach(program -> hibernations.add(new Run(Path.HIBERNATION, List.of(program), leaks)));
+    }
+
+    /** Makes transitions on hugetlb again, with pages of contiguous PMDs. */
+    private @Nullable Run gigantic() {
+        List<Program> programs = new ArrayList<>();
+        for (Agenda.Turn turn; programs.size() < GIGANTIC_PER_JOB && (turn = onHugetlb.next()) != null; ) {
+            State after = turn.transition().after();
+            StartState single = corpus.valid().vary(after.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
+            Program program = single == null
+                    ? null
+                    : program(
+                            new State(single, after.moves()),
+                            setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
+                            List.of());
+            Stream.ofNullable(program).forEach(programs::add);
+        }
+        return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, false);
+    }
+
+    private @Nullable Program program(State state, Function<Call, Call> resize, List<Call> more) {
+        AddressSpace small = AddressSpace.of(kernel, state);
+        AddressSpace large = small == null
+                ? null
+                : small.replaying(
+                        resize.apply(small.program().setup()),
+                        small.program(more).calls());
+        return large == null ? null : large.program(large.readBack());
+    }
+
+    /** A path has one job at a time, so that it needs only one guest. */
+    @Override
+    public @Nullable Job next() {
+        long spent = corpus.total().statistics().get(Statistics.STEPS);
+        if (spent < start) {
+            return null;
+        }
+        // The search has gone on beyond its usual budget, and a changed function has still not run.
+        boolean tries = spent > SearchBudget.FOR_PATCH.steps() && corpus.horizon() == Corpus.Distance.FAR;
+        Stream<Path> due = reached.stream().filter(path -> !running.contains(path));
+        for (Path path : Stream.concat(Stream.ofNullable(tries ? untried.poll() : null), due)
+                .toList()) {
+            Run job = path == Path.HIBERNATION ? hibernations.poll() : gigantic();
+            if (job != null) {
+                ranBefore = (BitSet) corpus.total().coverage().clone();
+                running.add(path);
+                return job;
+            }
+        }
+        return null;
+    }
+
+    record Run(Path path, List<Program> programs, boolean leaks) implements Job {
+
+        @Override
+        public void run(Worker worker) {
+            for (int i = 0; i < programs.size() && !worker.requested(); i++) {
+                Program program = programs.get(i);
+                (leaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker, program)))
+                        .forEach(ours -> finish(worker, ours));
+            }
+        }
+
+        private void finish(Worker worker, Outcome ours) {
+            worker.compare(ours);
+            Trace.Completion done =
+                    ours.trace().completion(ours.program().calls().indexOf(HIBERNATE) + 1);
+            boolean resumed = ours.program().calls().contains(HIBERNATE)
+                    && ours.failure() == null
+                    && done != null
+                    && done.seen().result() == 0;
+            if (ours.abandoned() == null) {
+                worker.count(Statistics.SLOW_PROGRAMS, 1);
+                worker.count(RESUMED, resumed ? 1 : 0);
+            }
+        }
+
+        private static Outcome once(Worker worker, Program program) {
+            Outcome outcome = worker.runWhole(program);
+            worker.report(List.of(), outcome, null);
+            return outcome;
+        }
+    }
+
+    @Override
+    public void learn(Job job, JobResult result) {
+        Run run = (Run) job;
+        Code changed = corpus.kernels().patch().changed();
+        abandoned += run.programs.size() - result.statistics().get(Statistics.SLOW_PROGRAMS);
+        if (Code.of(result.coverage()).within(changed).missingIn(ranBefore) > 0) {
+            reached.add(run.path);
+        }
+        running.remove(run.path);
+        if (run.path == Path.HIBERNATION
+                && !run.leaks
+                && result.failures().isEmpty()
+                && corpus.total().statistics().get(RESUMED) == 0) {
+            resumes = false;
+            reached.remove(run.path);
+        }
+    }
+
+    @Override
+    public Map<String, Long> leftOut() {
+        return new TreeMap<>(Map.of(
+                "slow programs that ended early",
+                abandoned,
+                "hibernations" + (resumes ? reason(Path.HIBERNATION) : ", since the kernel did not resume"),
+                (long) hibernations.size(),
+                "transitions with " + Feature.GIGANTIC + reason(Path.GIGANTIC),
+                kernel.has(Feature.GIGANTIC) ? onHugetlb.waiting() : 0));
+    }
+
+    private String reason(Path path) {
+        return reached.contains(path) ? "" : ", since the patch is elsewhere";
+    }
+}

@@ -1,0 +1,102 @@
+package dev.pagetwin.checker.linux.setup;
+
+import dev.pagetwin.checker.common.host.CacheRoot;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The cache directory for kernels, QEMU, a cross compiler and derived files. {@code pagetwin setup} can recreate it.
+ * Nothing outside it is written.
+ */
+public record KernelCache(Path root) {
+    /** The cache in a directory, which need not exist yet. */
+    public static KernelCache at(Path root) {
+        return new KernelCache(root.toAbsolutePath().normalize());
+    }
+
+    /** The cache at its default location. */
+    public static KernelCache standard() {
+        return at(CacheRoot.standard());
+    }
+
+    /** The stock kernels that are set up, the oldest first. */
+    public List<KernelImage> kernels() {
+        return Directories.directories(root.resolve("kernels")).stream()
+                .filter(directory -> Files.isRegularFile(directory.resolve("release")))
+                .map(directory -> kernel(Directories.name(directory)))
+                .sorted(Comparator.comparing(KernelImage::name, KernelCache::byVersion))
+                .toList();
+    }
+
+    /** The formatted size of a stock kernel and its modules. */
+    public String size(KernelImage stock) {
+        return Directories.megabytes(Directories.size(directoryOf(stock.name())));
+    }
+
+    /** A stock kernel that is set up. */
+    public KernelImage kernel(String name) {
+        Path directory = directoryOf(name);
+        String release = Directories.text(directory.resolve("release")).strip();
+        return new KernelImage(name, release, directory.resolve("Image"), directory.resolve("lib/modules/" + release));
+    }
+
+    /** The xz executable for decompressing modules: the one fetched with QEMU, else the host's. */
+    Path xz() {
+        Path own = root.resolve("qemu/xz");
+        Path host = Subprocess.onPath("xz");
+        if (Files.isExecutable(own)) {
+            return own;
+        }
+        if (host == null) {
+            throw new SetupException("found no xz on PATH; install the package xz-utils or xz");
+        }
+        return host;
+    }
+
+    /** The directory for failures that may be security bugs. It may not exist yet. */
+    public Path privateDirectory() {
+        return root.resolve("private");
+    }
+
+    /** Only for the holder of the lock, who deletes it afterwards. It may not exist yet. */
+    Path scratch() {
+        return root.resolve("setup");
+    }
+
+    Path compilerDirectory() {
+        return root.resolve("cross");
+    }
+
+    Path bubblewrapDirectory() {
+        return root.resolve("bubblewrap");
+    }
+
+    Path qemuDirectory() {
+        return root.resolve("qemu");
+    }
+
+    Path directoryOf(String kernel) {
+        return root.resolve("kernels").resolve(kernel);
+    }
+
+    /** 6.1 before 6.12 before 6.12-16k before 7.2. */
+    static int byVersion(String a, String b) {
+        String[] left = a.split("[.-]");
+        String[] right = b.split("[.-]");
+        for (int i = 0; i < Math.min(left.length, right.length); i++) {
+            boolean numbers = left[i].matches("\\d{1,9}") && right[i].matches("\\d{1,9}");
+            int order = numbers
+                    ? Integer.compare(Integer.parseInt(left[i]), Integer.parseInt(right[i]))
+                    : left[i].compareTo(right[i]);
+            if (order != 0) {
+                return order;
+            }
+        }
+        return Integer.compare(left.length, right.length);
+    }
+}

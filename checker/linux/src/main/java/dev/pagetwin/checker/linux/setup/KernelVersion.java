@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.linux.setup;
+
+import dev.pagetwin.checker.common.host.SetupException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A requested kernel: {@code 6.12}, {@code 6.12.43}, {@code newest} or {@code 6.12-16k}.
+ *
+ * @param version the version number, or {@code newest}
+ * @param pages empty for 4 KB pages, {@code -16k} for 16 KB pages
+ */
+record KernelVersion(String version, String pages) {
+    static final String EXPECTED = "expected newest or a number such as 6.12, 6.12.43 or 6.12-16k";
+    private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
+
+    private static final Comparator<Apt.Wanted> BY_VERSION =
+            (a, b) -> KernelCache.byVersion(numbers(a.version()), numbers(b.version()));
+
+    static KernelVersion of(String asked) {
+        Matcher matcher = ASKED.matcher(asked);
+        if (!matcher.matches()) {
+            throw new SetupException("kernel '" + asked + "': " + EXPECTED);
+        }
+        return new KernelVersion(String.valueOf(matcher.group(1)), String.valueOf(matcher.group(2)));
+    }
+
+    boolean newest() {
+        return version.equals("newest");
+    }
+
+    /** Matches the image packages of the smallest available flavour. */
+    Pattern images() {
+        return Pattern.compile("linux-image-\\d.*" + flavour());
+    }
+
+    /** Packages that hold the image, its modules and its configuration. */
+    Pattern parts() {
+        return Pattern.compile("linux-(image|binary|modules|base)-\\d.*" + flavour());
+    }
+
+    private String flavour() {
+        return pages.isEmpty() ? "-cloud-arm64" : "-arm64-16k";
+    }
+
+    /** The suites that may have it, the likeliest first. */
+    List<Suite> suites() {
+        if (is("6.1")) {
+            return List.of(Suite.BOOKWORM);
+        }
+        return is("6.12")
+                ? List.of(Suite.TRIXIE, Suite.BOOKWORM_BACKPORTS)
+                : List.of(Suite.TRIXIE_BACKPORTS, Suite.SID);
+    }
+
+    private boolean is(String series) {
+        return (version + ".").startsWith(series + ".");
+    }
+
+    /** A package and the apt source that offers it. */
+    record Offer(Apt apt, Apt.Wanted offered) {}
+
+    /** The newest package of this version with such a name. Throws {@link SetupException} if no suite has one. */
+    Offer offer(Function<Suite, Apt> apts, Pattern names) {
+        Offer best = null;
+        for (Suite suite : suites()) {
+            Apt apt = apts.apply(suite);
+            Apt.Wanted one = apt.named(names).stream()
+                    .filter(this::covers)
+                    .max(BY_VERSION)
+                    .orElse(null);
+            if (one != null && (best == null || BY_VERSION.compare(best.offered(), one) < 0)) {
+                best = new Offer(apt, one);
+            }
+            if (best != null && !newest()) {
+                break;
+            }
+        }
+        if (best == null) {
+            String looked = suites().stream().map(Suite::word).collect(Collectors.joining(", "));
+            throw new SetupException("kernel " + version + pages + ": found none in " + looked + ", " + EXPECTED);
+        }
+        return best;
+    }
+
+    private boolean covers(Apt.Wanted one) {
+        return newest() || (numbers(one.version()) + ".").startsWith(version + ".");
+    }
+
+    /** The upstream part of a Debian version. */
+    private static String numbers(String version) {
+        return version.replaceFirst("[^\\d.].*", "");
+    }
+
+    /** The kernel's name in the cache, given its package version. */
+    String name(String found) {
+        return (newest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pages;
+    }
+}

@@ -1,0 +1,440 @@
+package dev.pagetwin.checker.linux.setup;
+
+import dev.pagetwin.checker.common.host.Checksums;
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.SetupException;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.vm.Protocol;
+import dev.pagetwin.checker.linux.vm.QemuVersion;
+import dev.pagetwin.checker.linux.vm.VmConfig;
+import dev.pagetwin.checker.linux.vm.VmHost;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Fetches and builds what a guest needs, unless it is cached. Every method may throw {@link SetupException}. */
+public final class Setup {
+    /** The memory of a NUMA node that suffices for a distribution's kernel. */
+    public static final int DEFAULT_MEGABYTES = 192;
+
+    private static final int PMD_MEGABYTES = 384;
+    private static final int IMAGE_FLAGS = 24;
+
+    private final Stop stop;
+    private final KernelCache cache;
+    private final Mirror mirror;
+    private final Consumer<String> say;
+    private final Consumer<String> doing;
+    private final Map<String, Apt> apts = new HashMap<>();
+    private final List<Apt.Fetched> fetched = new ArrayList<>();
+    private boolean usesPath = true;
+    private @Nullable Sandbox sandbox;
+    private @Nullable VmHost host;
+    private @Nullable Toolchain toolchain;
+
+    /**
+     * @param say receives one line per item fetched or built
+     * @param doing receives progress messages
+     * @param stop ends the wait for another run that is filling the cache
+     */
+    public Setup(KernelCache cache, Mirror mirror, Consumer<String> say, Consumer<String> doing, Stop stop) {
+        this.stop = stop;
+        this.cache = cache;
+        this.mirror = mirror;
+        this.say = say;
+        this.doing = doing;
+    }
+
+    public KernelCache cache() {
+        return cache;
+    }
+
+    /** From now on, builds and guests are not confined. */
+    public Setup withoutSandbox() {
+        sandbox = Sandbox.NONE;
+        return this;
+    }
+
+    /** From now on, QEMU, the cross compiler and bubblewrap are fetched even if PATH has them. */
+    public Setup ignoringPath() {
+        usesPath = false;
+        return this;
+    }
+
+    /**
+     * Fills the cache, or throws {@link SetupException}.
+     *
+     * @param kernels versions such as {@code 6.12} or {@code newest}
+     * @param qemu a QEMU executable to use instead of Debian's, or null
+     */
+    public void run(List<String> kernels, @Nullable Path qemu) {
+        List<KernelVersion> flavours =
+                kernels.stream().map(KernelVersion::of).distinct().toList();
+        locked(() -> {
+            if (qemu != null) {
+                tryQemu(qemu.toAbsolutePath());
+                Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
+            }
+            if (!missing(true).isEmpty()) {
+                // Whoever has to install something wants to do so once.
+                require(missingForBuilds());
+            }
+            Path program = host().qemu();
+            for (KernelVersion flavour : flavours) {
+                KernelImage image = kernel(flavour);
+                configure(image, DEFAULT_MEGABYTES);
+                say.accept("kernel " + image.name() + ": " + image.release() + " is ready");
+            }
+            say.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
+            say.accept("compiler: " + compiler().prefix() + "gcc");
+            say.accept("sandbox: " + (sandbox().confines() ? sandbox().bubblewrap() : "none"));
+            return program;
+        });
+        total();
+    }
+
+    /** A kernel that is ready to boot. */
+    public record Prepared(KernelImage image, VmConfig vm) {}
+
+    /** Prepares a stock version, or paths as {@link BuiltKernel#at} takes them. */
+    public Prepared prepare(List<String> kernel, @Nullable Path modules) {
+        return locked(() -> {
+            require(missing(!Files.exists(new GuestFiles(cache).path("executor"))));
+            if (BuiltKernel.names(kernel)) {
+                KernelImage own =
+                        new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
+                return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
+            }
+            KernelVersion version = KernelVersion.of(kernel.get(0));
+            // A fetched QEMU brings the xz that unpacks the modules.
+            host();
+            KernelImage stock = kernel(version);
+            return new Prepared(stock, configure(stock, DEFAULT_MEGABYTES));
+        });
+    }
+
+    /** The guest for an image, with this much memory in each NUMA node. Its module directory need not exist. */
+    public VmConfig vm(KernelImage image, int megabytes) {
+        return locked(() -> configure(image, megabytes));
+    }
+
+    /** A guest of another machine, with local copies of its files, and this machine's QEMU and plugin. */
+    public VmConfig adopt(VmConfig vm, Path image, Path initramfs) {
+        if (!vm.host().sandbox().confines()) {
+            withoutSandbox();
+        }
+        return locked(() -> vm.on(host(), image, initramfs));
+    }
+
+    /** The tools that build a kernel. */
+    public Toolchain toolchain() {
+        return locked(this::compiler);
+    }
+
+    /** Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}. */
+    public Cpio programArchive() {
+        return locked(new GuestFiles(cache)::workDisk);
+    }
+
+    /** A sysroot with Debian's arm64 libc and the libraries of mm's selftests. Without apt it may not exist. */
+    public Path libc() {
+        return locked(() -> {
+            Path directory = cache.root().resolve("libc");
+            if (!Files.exists(directory) && Apt.available()) {
+                List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
+                reportFetched("libc", apt(Suite.TRIXIE, "arm64").install(packages, directory, (root, to) -> {
+                    Files.move(root.resolve("usr"), to.resolve("usr"));
+                    Files.createSymbolicLink(to.resolve("lib"), Path.of("usr/lib"));
+                }));
+            }
+            return directory;
+        });
+    }
+
+    /**
+     * Unpacks Debian's sources of a version as a new directory, and returns the version of their package. They are GPL-2.0.
+     *
+     * @param directories the parts of the tree to keep; all if there are none
+     */
+    public String sources(String version, Path tree, List<String> directories) {
+        return locked(() -> {
+            KernelVersion.Offer offer = KernelVersion.of(version)
+                    .offer(suite -> apt(suite, "arm64"), Pattern.compile("linux-source-\\d.*"));
+            String name = offer.offered().name();
+            offer.apt().installExactly(List.of(offer.offered()), tree, (root, to) -> {
+                doing.accept("unpacking " + name);
+                String archive = root + "/usr/src/" + name + ".tar.xz";
+                List<String> tar =
+                        new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
+                directories.forEach(directory -> tar.add(name + "/" + directory));
+                new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
+                // Debian's packaging makes git ignore the whole tree. A partial tree has no such file.
+                new Subprocess("sed", "-i", "/^# Debian packaging/,$d", to + "/.gitignore")
+                        .run(root, Duration.ofMinutes(1));
+            });
+            return offer.offered().version();
+        });
+    }
+
+    /** Names, in one {@link SetupException}, all that the user must install to build and boot a kernel. */
+    public void checkHost() {
+        require(locked(this::missingForBuilds));
+    }
+
+    private List<String> missingForBuilds() {
+        List<String> missing = missing(true);
+        missing.addAll(HostPackages.missing(List.of("patch")));
+        missing.addAll(HostPackages.missing(HostPackages.KBUILD));
+        return missing;
+    }
+
+    /** The programs that a guest needs, and that are not installed, cached or within apt's reach. */
+    private List<String> missing(boolean crossCompiler) {
+        List<String> missing = new ArrayList<>();
+        if (!Apt.available()) {
+            if (sandbox == null && !Files.exists(cache.bubblewrapDirectory())) {
+                missing.addAll(HostPackages.missing(List.of(Bubblewrap.PROGRAM)));
+            }
+            if (!Files.exists(cache.qemuDirectory()) && !Qemu.isInstalled(cache.scratch())) {
+                missing.add(Qemu.PROGRAM);
+            }
+            if (crossCompiler
+                    && !Files.exists(cache.compilerDirectory())
+                    && Compiler.onPath().isEmpty()) {
+                missing.add(Compiler.PROGRAM);
+            }
+        }
+        if (!Files.exists(new GuestFiles(cache).path("plugin"))) {
+            missing.addAll(HostPackages.missing(List.of("cc")));
+        }
+        return missing;
+    }
+
+    private static void require(List<String> missing) {
+        if (!missing.isEmpty()) {
+            throw new SetupException(HostPackages.advice(missing));
+        }
+    }
+
+    private VmConfig configure(KernelImage image, int megabytes) {
+        GuestFiles files = new GuestFiles(cache);
+        return new VmConfig(
+                host(),
+                image.image(),
+                files.initramfs(files.executor(this::compiler), image.modules()),
+                megabytes + roomForPmds(image.image()));
+    }
+
+    /** With 16K pages a PMD maps 32 MB, and a program may hold twenty. The header of an arm64 Image has the page size. */
+    private static int roomForPmds(Path image) {
+        try (InputStream in = Files.newInputStream(image)) {
+            byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
+            return header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] >> 1 & 3) == 2 ? PMD_MEGABYTES : 0;
+        } catch (IOException e) {
+            throw Directories.failed(image, e);
+        }
+    }
+
+    private <T> T locked(Supplier<T> work) {
+        try {
+            Path lock = Files.createDirectories(cache.root()).resolve("lock");
+            try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                while (!tryLock(channel)) {
+                    if (stop.requested()) {
+                        throw new SetupException("interrupted");
+                    }
+                    doing.accept("waiting for another run to finish its setup");
+                    LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+                }
+                try {
+                    return work.get();
+                } finally {
+                    apts.clear();
+                    Directories.delete(cache.root().resolve("apt"));
+                    Directories.delete(cache.scratch());
+                }
+            }
+        } catch (IOException e) {
+            throw Directories.failed(cache.root(), e);
+        }
+    }
+
+    private static boolean tryLock(FileChannel channel) throws IOException {
+        try {
+            return channel.tryLock() != null;
+        } catch (OverlappingFileLockException e) {
+            return false;
+        }
+    }
+
+    private void total() {
+        long bytes = fetched.stream().mapToLong(Apt.Fetched::bytes).sum();
+        String got = fetched.isEmpty()
+                ? "nothing fetched, everything is cached"
+                : "fetched "
+                        + fetched.stream().mapToInt(Apt.Fetched::packages).sum() + " packages, "
+                        + Directories.megabytes(bytes);
+        say.accept(got + "; " + cache.root() + " has " + Directories.megabytes(Directories.size(cache.root())));
+    }
+
+    private Apt apt(Suite suite, String architecture) {
+        Apt.check();
+        return apts.computeIfAbsent(
+                suite.word() + "-" + architecture,
+                name -> new Apt(cache.root().resolve("apt").resolve(name), suite, architecture, mirror, doing));
+    }
+
+    private Apt hosts() {
+        Apt.check();
+        return apt(Suite.TRIXIE, Apt.host(cache.scratch()));
+    }
+
+    static List<Path> onPath(List<String> names) {
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(Subprocess.onPath(name)))
+                .toList();
+    }
+
+    /**
+     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache has
+     * one only if the user chose it, or those on PATH would not do.
+     */
+    private <T> T choose(
+            String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
+        List<Path> candidates = Files.exists(cached) ? List.of(cached) : usesPath ? onPath : List.of();
+        for (Path program : candidates) {
+            try {
+                return trial.apply(program);
+            } catch (SetupException e) {
+                // Ctrl-C also ends a trial, which says nothing about the program.
+                if (stop.requested()) {
+                    throw e;
+                }
+                say.accept(name + ": passing over " + e.getMessage());
+            }
+        }
+        if (usesPath && !Apt.available()) {
+            String program = Directories.name(cached);
+            throw new SetupException(
+                    candidates.isEmpty()
+                            ? HostPackages.advice(List.of(program))
+                            : "found no working " + program + ", and no apt to fetch another");
+        }
+        reportFetched(name, fetch.get());
+        return trial.apply(cached);
+    }
+
+    private Sandbox sandbox() {
+        if (sandbox != null) {
+            return sandbox;
+        }
+        Path directory = cache.bubblewrapDirectory();
+        try {
+            sandbox = choose(
+                    "sandbox",
+                    directory.resolve(Bubblewrap.PROGRAM),
+                    onPath(List.of(Bubblewrap.PROGRAM)),
+                    program -> Bubblewrap.trial(program, cache.scratch()),
+                    () -> Bubblewrap.fetch(hosts(), directory));
+            return sandbox;
+        } catch (SetupException e) {
+            if (!stop.requested()) {
+                Bubblewrap.discard(directory);
+            }
+            throw new SetupException(
+                    "no sandbox can be made: " + e.getMessage() + "; " + Bubblewrap.advice(Bubblewrap.RESTRICTION), e);
+        }
+    }
+
+    /** A sandbox in which this program runs. {@code bundle} is the directory that it is in if it was fetched. */
+    private Sandbox sandboxFor(Path program, Path bundle) {
+        return program.startsWith(bundle) && !Files.isSymbolicLink(program)
+                ? sandbox().reading(bundle)
+                : sandbox().running(program);
+    }
+
+    /** A QEMU that has passed its trial, and the sandbox in which it did. */
+    private VmHost host() {
+        if (host == null) {
+            // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
+            sandbox();
+            new GuestFiles(cache).plugin();
+            host = choose(
+                    "QEMU",
+                    cache.qemuDirectory().resolve(Qemu.PROGRAM),
+                    onPath(List.of(Qemu.PROGRAM)),
+                    this::tryQemu,
+                    () -> Qemu.fetch(hosts(), cache.qemuDirectory()));
+        }
+        return host;
+    }
+
+    private VmHost tryQemu(Path program) {
+        QemuVersion version = QemuVersion.parse(Qemu.version(program, cache.scratch()));
+        VmHost tried = new VmHost(
+                sandboxFor(program, cache.qemuDirectory()), program, version, new GuestFiles(cache).plugin());
+        Directories.beside(cache.scratch(), work -> Qemu.trial(tried, work));
+        return tried;
+    }
+
+    private Toolchain compiler() {
+        if (toolchain == null) {
+            sandbox();
+            Path directory = cache.compilerDirectory();
+            toolchain = choose(
+                    "compiler",
+                    Compiler.in(directory),
+                    Compiler.onPath(),
+                    gcc -> Compiler.trial(gcc, sandboxFor(gcc, directory), cache.scratch()),
+                    () -> Compiler.fetch(hosts(), directory));
+        }
+        return toolchain;
+    }
+
+    private KernelImage kernel(KernelVersion wanted) {
+        String asked = wanted.version() + wanted.pages();
+        for (KernelImage image : cache.kernels()) {
+            Path directory = cache.directoryOf(image.name());
+            if (image.name().equals(asked) || Files.exists(directory.resolve(asked))) {
+                if (Checksums.intact(directory)) {
+                    return image;
+                }
+                say.accept("kernel " + image.name() + ": the cached copy is damaged or outdated");
+            }
+        }
+        KernelVersion.Offer offer = wanted.offer(suite -> apt(suite, "arm64"), wanted.images());
+        Apt.Wanted image = offer.offered();
+        String name = wanted.name(image.version());
+        List<Apt.Wanted> parts = offer.apt().following(image.name(), wanted.parts());
+        reportFetched("kernel " + name, offer.apt().installExactly(parts, cache.directoryOf(name), (root, to) -> {
+            KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
+            Checksums.record(to);
+            // Records which version "newest" is, for offline runs.
+            Files.createFile(to.resolve(asked));
+        }));
+        return cache.kernel(name);
+    }
+
+    private void reportFetched(String what, Apt.Fetched one) {
+        fetched.add(one);
+        say.accept(what + ": " + one.line());
+    }
+}

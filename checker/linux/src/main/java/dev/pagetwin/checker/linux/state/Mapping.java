@@ -1,0 +1,61 @@
+package dev.pagetwin.checker.linux.state;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The settings of a start state, and the layout of its addresses.
+ *
+ * @param mmap maps the folio at page 0
+ * @param windows the first pages of the places where the folio can be: its own, the next, and a misaligned one
+ */
+record Mapping(Call setup, Call mmap, List<Integer> windows) {
+    /** The pages that stand for a folio where there are no large ones. */
+    private static final int SMALL_PAGES = 4;
+
+    private static final Map<String, Arg> ARGS =
+            Stream.of(Arg.values()).collect(Collectors.toMap(Arg::text, arg -> arg));
+
+    static Mapping of(Capabilities kernel, List<Value> values) {
+        Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice());
+        Call mmap = Call.of(CallType.MMAP);
+        for (Value value : values) {
+            for (String setting : value.settings()) {
+                String[] pair = kernel.resolve(setting).split("=");
+                Arg arg = Optional.ofNullable(ARGS.get(pair[0])).orElseThrow();
+                setup = setup.with(arg, pair[1]);
+                mmap = mmap.with(arg, pair[1]);
+            }
+        }
+        int huge = setup.get(Arg.HUGETLB);
+        int pages = huge == 0
+                ? Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER))
+                : huge == kernel.pmdOrder() || kernel.pageSize() > 4096 ? 1 : 2;
+        // Huge pages of hugetlb or on disk cannot be misaligned. A wide mapping goes on over all other windows.
+        boolean aligned = huge > 0 || setup.is(Arg.FILE, "text");
+        List<Integer> windows =
+                mmap.has(Arg.WIDE) ? List.of(0) : aligned ? List.of(0, pages) : List.of(0, pages, 2 * pages + 1);
+        return new Mapping(
+                setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))
+                        .with(Arg.BELOW, setup.has(Arg.BELOW) ? (pages + 1) / 2 : 0),
+                mmap.with(Arg.LEN, pages),
+                windows);
+    }
+
+    /** The pages of the folio. */
+    int size() {
+        return mmap.len();
+    }
+
+    static boolean mapsFile(Call mmap) {
+        return mmap.is(Arg.MAP, "shared") || mmap.is(Arg.MAP, "private");
+    }
+}

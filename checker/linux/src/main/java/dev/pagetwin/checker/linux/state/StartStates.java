@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.linux.state;
+
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.state.Dimension.Condition;
+import dev.pagetwin.checker.linux.state.Dimension.Item;
+import dev.pagetwin.checker.linux.state.Dimension.Value;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.Limits;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The valid start states of one kernel. Immutable. */
+public final class StartStates {
+    /** By the id of a value: the combinations of conditions that rule it out. */
+    private final List<List<List<Condition>>> conflicts = new ArrayList<>();
+
+    private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
+
+    public StartStates(Capabilities kernel) {
+        List<Mapping> mappings = Dimension.VALUES.stream()
+                .map(value -> Mapping.of(kernel, List.of(value)))
+                .toList();
+        for (Value value : Dimension.VALUES) {
+            List<List<Condition>> own = new ArrayList<>();
+            value.needs().forEach(item -> own.addAll(violations(item)));
+            Mapping mapping = mappings.get(value.id());
+            List<Call> steps = steps(value);
+            Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(steps));
+            if (missing != null) {
+                unsupported.put(value, missing);
+                own.add(List.of());
+            }
+            for (Value other : Dimension.VALUES) {
+                Program both = new Program(mappings.get(other.id()).setup(), steps);
+                if (other.dimension() < value.dimension()
+                        && (!runTogether(kernel, value, other) || missing == null && lacksACall(kernel, both))) {
+                    own.add(List.of(Condition.is(other)));
+                }
+            }
+            conflicts.add(own);
+        }
+    }
+
+    private static List<List<Condition>> violations(Item need) {
+        return Stream.of(need.text().split(" "))
+                .map(word -> Stream.concat(
+                                Stream.of(Condition.parse(word).negated()),
+                                need.guard().stream().map(Condition::parse))
+                        .toList())
+                .toList();
+    }
+
+    private static List<Call> steps(Value value) {
+        return value.steps().stream()
+                .filter(step -> !AddressSpace.MACROS.contains(step.text()))
+                .map(step -> Move.parse(step.text()).call())
+                .toList();
+    }
+
+    private static boolean lacksACall(Capabilities kernel, Program program) {
+        return program.calls().stream().anyMatch(call -> kernel.lacks(program.setup(), call) != null);
+    }
+
+    private static boolean runTogether(Capabilities kernel, Value one, Value other) {
+        if (one.settings().isEmpty() || other.settings().isEmpty()) {
+            return true;
+        }
+        Mapping both = Mapping.of(kernel, List.of(one, other));
+        return Limits.consistent(both.setup())
+                && kernel.fitsDisk(both.setup())
+                && kernel.lacks(both.setup(), both.mmap()) == null;
+    }
+
+    /** The values that no state has, each with the feature that the kernel lacks for it. */
+    public Map<Value, Feature> unsupported() {
+        return unsupported;
+    }
+
+    /** A valid state with these values, whose other dimensions change only where they conflict. Null if none exists. */
+    public @Nullable StartState vary(StartState state, List<Value> wanted) {
+        List<Value> values = new ArrayList<>(state.with(wanted).values());
+        BitSet fixed = new BitSet();
+        wanted.forEach(value -> fixed.set(value.dimension()));
+        return values.containsAll(wanted) && repair(values, fixed) ? new StartState(List.copyOf(values)) : null;
+    }
+
+    /** Backtracks over the dimensions of one conflict at a time. If it fails, the arguments are as before. */
+    private boolean repair(List<Value> values, BitSet fixed) {
+        List<Integer> conflict = tightestConflict(values, fixed);
+        if (conflict == null) {
+            return true;
+        }
+        for (int dimension : conflict) {
+            Value old = values.get(dimension);
+            fixed.set(dimension);
+            for (Value other : Dimension.ALL.get(dimension).values()) {
+                values.set(dimension, other);
+                if (!other.equals(old) && repair(values, fixed)) {
+                    return true;
+                }
+            }
+            values.set(dimension, old);
+        }
+        conflict.forEach(fixed::clear);
+        return false;
+    }
+
+    /** The free dimensions of the conflict that has the fewest; null if the state is valid. */
+    private @Nullable List<Integer> tightestConflict(List<Value> values, BitSet fixed) {
+        List<Integer> tightest = null;
+        for (Value value : values) {
+            for (List<Condition> conflict : conflicts.get(value.id())) {
+                if (allHold(conflict, values)) {
+                    List<Integer> free = new ArrayList<>(List.of(value.dimension()));
+                    conflict.forEach(condition -> free.add(condition.dimension()));
+                    free.removeIf(fixed::get);
+                    // The later dimension gives way, so that a state keeps its backing and its folio if it can.
+                    free.sort(Comparator.reverseOrder());
+                    tightest = tightest == null || free.size() < tightest.size() ? free : tightest;
+                }
+            }
+        }
+        return tightest;
+    }
+
+    private static boolean allHold(List<Condition> conditions, List<Value> values) {
+        for (Condition condition : conditions) {
+            if (!condition.holdsIn(values)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** States that have every valid pair of values, and every valid triple of those about the page. The plainest is first. */
+    public List<StartState> covering(Dice dice) {
+        return new CoveringArray(values -> vary(StartState.DEFAULT, values), dice).build();
+    }
+}

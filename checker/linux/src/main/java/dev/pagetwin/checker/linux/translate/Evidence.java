@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.linux.translate;
+
+import dev.pagetwin.checker.linux.oracle.PageTables;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * What a PTE must show if a triggered step happened. A kernel is free not to take the step, so missing evidence is no
+ * bug.
+ *
+ * @param call the call after which it shows, from 1
+ */
+record Evidence(String step, Kind kind, int call, int page) {
+    /** Not zero in a present PTE, even with {@code PROT_NONE}. */
+    private static final long TYPE = 3;
+
+    private static final long BLOCK = 1;
+    private static final long FRAME = (1L << 48) - (1 << 12);
+
+    enum Kind {
+        RECLAIMED("reclaimed"),
+        /** Relative to the previous call, which the same process must have made. */
+        MIGRATED("migrated"),
+        CONTPTE("mapped by a contpte block"),
+        PMD("mapped by a PMD");
+
+        private final String text;
+
+        Kind(String text) {
+            this.text = text;
+        }
+    }
+
+    boolean shownBy(long @Nullable [] before, long @Nullable [] after) {
+        if (after == null) {
+            return false;
+        }
+        return switch (kind) {
+            case RECLAIMED -> (after[page] & TYPE) == 0;
+            case MIGRATED -> before != null && ((before[page] ^ after[page]) & FRAME) != 0;
+            case CONTPTE -> PageTables.contiguous(after[page]);
+            case PMD -> (after[page] & TYPE) == BLOCK;
+        };
+    }
+
+    String absence() {
+        return step + " did not happen: page " + page + " was not " + kind.text;
+    }
+}

@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Outcome;
+import dev.pagetwin.checker.linux.oracle.Regression;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A program, and how a kernel failed on it. The failure is a function of the kernel and these programs.
+ *
+ * @param earlier the programs that run before it, from the initial state on. Most failures need none.
+ */
+public record Finding(List<Program> earlier, Program program, Failure failure) {
+    public Finding {
+        earlier = List.copyOf(earlier);
+    }
+
+    public Finding(Program program, Failure failure) {
+        this(List.of(), program, failure);
+    }
+
+    /** The earlier programs, and then this one. */
+    public List<Program> programs() {
+        return Stream.concat(earlier.stream(), Stream.of(program)).toList();
+    }
+
+    public Signature signature() {
+        return Signature.of(failure, programs());
+    }
+
+    /** To try whether another program fails alike. */
+    Finding with(Program other) {
+        return new Finding(earlier, other, failure);
+    }
+
+    /** The programs up to one of them, counted from 0. */
+    Finding through(int last) {
+        return new Finding(earlier.subList(0, last), programs().get(last), failure);
+    }
+
+    /** With other programs in place of the first ones. */
+    Finding startingWith(Finding start) {
+        List<Program> all = Stream.concat(
+                        start.programs().stream(),
+                        programs().stream().skip(start.programs().size()))
+                .toList();
+        return new Finding(all.subList(0, earlier.size()), all.get(earlier.size()), failure);
+    }
+
+    /** Without the calls after the failure. They cannot have caused it, unless a crash has followed. */
+    Finding cut() {
+        return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
+    }
+
+    /** The crash that follows this wrong value, if a kernel has it and its base has only the value. Else null. */
+    @Nullable
+    Finding crashOnlyOn(Runner tested, Runner base) {
+        boolean followed = failure.crashed() && !failure.source().inKernel();
+        Finding same = followed ? in(base.run(earlier, program, false)) : null;
+        if (same == null || same.failure.crashed()) {
+            return null;
+        }
+        List<Failure> all = tested.run(earlier, program, false).failures();
+        return all.size() < 2 ? null : new Finding(earlier, program, all.get(1));
+    }
+
+    /** To try whether the program fails without the earlier ones. */
+    Finding alone() {
+        return new Finding(program, failure);
+    }
+
+    /** With which a variant can be tried. A crash that a kernel reports during the calls needs none, which is far cheaper. */
+    int readingsOn(Runner runner) {
+        return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
+                ? 0
+                : Runner.FEW_LEAK_READINGS;
+    }
+
+    /** Runs the programs on a kernel. A leak must grow so many times; with 0, nothing after the calls is looked at. */
+    Outcome runOn(Runner runner, int leakReadings) {
+        // Only what shows after the calls needs the kernel to settle.
+        return failure.call() == 0 && leakReadings > 0
+                ? runner.check(earlier, program, leakReadings)
+                : runner.run(earlier, program, false);
+    }
+
+    /** This failure as an outcome of these programs has it, or null. */
+    @Nullable
+    Finding in(Outcome outcome) {
+        if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
+            return this;
+        }
+        return outcome.failures().stream()
+                .filter(other -> other.sameAs(failure) && outcome.program().equals(program))
+                .findFirst()
+                .map(same -> new Finding(earlier, program, same))
+                .orElse(null);
+    }
+
+    /** This failure as a kernel shows it on exactly these programs, or null. */
+    public @Nullable Finding repeatedOn(Runner runner) {
+        return in(runOn(runner, Runner.LEAK_READINGS));
+    }
+}

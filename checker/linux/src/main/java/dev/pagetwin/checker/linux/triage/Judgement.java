@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.common.result.Output;
+
+/** Whether the kernel under test is to blame for a failure. */
+public sealed interface Judgement {
+    /** The failure, confirmed and shrunk as far as the judgement needed that. */
+    Finding finding();
+
+    /** It repeats from the initial state, and no rule makes it known. */
+    record New(Finding finding) implements Judgement {}
+
+    /** It is a bug of the base, or of the baseline. */
+    record Known(Finding finding, Rule rule) implements Judgement {}
+
+    /** It can be neither blamed nor excused. */
+    record Unconfirmed(Finding finding, Reason why) implements Judgement {}
+
+    /** Every excuse that there is. A report names the rule for each known failure. */
+    enum Rule {
+        /** Only without a base. */
+        BASELINE("the baseline lists it"),
+        SAME_ON_BASE("the base fails in the same way"),
+        /** A patch may rename a function, and stale memory decides whether a value is lost or wrong. */
+        BASE_FAILS_TOO("the base fails on the shrunk program too, in another way"),
+        /** Any patch moves the window of a race, and may add or remove allocations. */
+        OTHER_TIMING("the base fails too with another delay or fail-nth"),
+        /** Any patch changes which page frames a program gets, and so what stale memory holds. */
+        OTHER_FRAMES("the base has the same outcome at another time or with other page frames"),
+        /** A patch that changes a policy can lead a program to a bug that the base is known to have. */
+        OTHER_SETTINGS("the base fails in the same way with other swap or reclaim settings"),
+        /** The symptom of a bug can depend on page frames, and these move with the size of the kernel. */
+        NO_CHANGED_CODE("the base is known to have such a bug, and no changed line ran"),
+        /** A race may fail only while a leak check repeats it. No counterexample leads to that state. */
+        KNOWN_AND_UNREPEATABLE("it does not repeat, and the base is known to have such a failure");
+
+        private final String text;
+
+        Rule(String text) {
+            this.text = text;
+        }
+
+        /** Such as {@code same-on-base}. */
+        public String id() {
+            return Output.lower(this).replace('_', '-');
+        }
+
+        /** The name and the meaning. */
+        public String text() {
+            return id() + ": " + text;
+        }
+    }
+
+    /** Why a failure is unconfirmed. */
+    enum Reason {
+        DOES_NOT_REPEAT("it does not repeat from the initial state"),
+        DEPENDS_ON_TIMING("it hardly repeats at other times and with other page frames"),
+        INTERRUPTED("the run was interrupted"),
+        BASE_FAILS_OTHERWISE("another oracle fails on the base, so the two cannot be compared"),
+        BASE_FAILS_LATER("the base is known to have such a bug, and fails later in this program"),
+        MORE_ERROR_PATHS("the base has it too, but for fewer values of fail-nth"),
+        /** It may be the patch's fault or not, and the program must stay private. */
+        NEW_PATH_TO_KNOWN_CRASH("the base has this crash too, but not on this program");
+
+        private final String text;
+
+        Reason(String text) {
+            this.text = text;
+        }
+
+        public String text() {
+            return text;
+        }
+    }
+}

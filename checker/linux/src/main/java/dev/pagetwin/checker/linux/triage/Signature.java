@@ -1,0 +1,98 @@
+package dev.pagetwin.checker.linux.triage;
+
+import dev.pagetwin.checker.linux.calls.CallRow;
+import dev.pagetwin.checker.linux.calls.CallTable;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Identifies a bug across runs: the title of the failure, and the traits that its shrunk program could not do without.
+ * It is written as {@code lost data with fork, madvise.free}.
+ *
+ * <p>One bug shrinks to different programs, so a signature also covers failures with further traits. A crash is known by
+ * its title alone, which names a function and does not tell how to cause it.
+ */
+public record Signature(String title, SortedSet<String> traits) {
+    private static final String WITH = " with ";
+
+    /** The signature that covers every failure with this title. */
+    public static Signature of(Failure failure) {
+        return new Signature(failure.title(), new TreeSet<>());
+    }
+
+    static Signature of(Failure failure, List<Program> programs) {
+        SortedSet<String> traits = new TreeSet<>();
+        if (!failure.source().inKernel()) {
+            programs.forEach(program -> traits.addAll(traits(program)));
+        }
+        return new Signature(failure.title(), traits);
+    }
+
+    public static SortedSet<String> traits(Program program) {
+        SortedSet<String> traits = new TreeSet<>(traits(program.setup()));
+        program.calls().forEach(call -> traits.addAll(traits(call)));
+        return traits;
+    }
+
+    public static Signature parse(String text) {
+        String[] parts = text.split(WITH, 2);
+        return new Signature(
+                parts[0], new TreeSet<>(parts.length < 2 ? List.<String>of() : List.of(parts[1].split(", "))));
+    }
+
+    public static List<String> traits(Call call) {
+        List<String> traits = new ArrayList<>();
+        CallRow row = CallTable.row(call.type());
+        if (!row.has(CallRow.Flag.ORDINARY)) {
+            traits.add(row.trait());
+        }
+        for (Arg arg : call.type().args()) {
+            if (call.has(arg)) {
+                switch (arg) {
+                    case ORDER -> traits.add("large-folios");
+                    case MAP -> traits.add(call.is(arg, "droppable") ? "droppable" : "file");
+                    case MTE -> traits.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
+                    case PROT, FILE, IO -> traits.add(arg.text() + "=" + arg.text(call.get(arg)));
+                    case UNCHECKED,
+                            HANDLER,
+                            TRACKING,
+                            POOL,
+                            WIDE,
+                            LOW,
+                            TAGGED,
+                            ORIGIN,
+                            DEVICE,
+                            GROWSDOWN,
+                            HUGETLB,
+                            DONTUNMAP,
+                            WP,
+                            ZSWAP,
+                            LIMIT,
+                            IO_ERRORS,
+                            FAIL_NTH,
+                            RACE,
+                            KILL -> traits.add(arg.text());
+                    default -> {}
+                }
+            }
+        }
+        return traits;
+    }
+
+    public boolean covers(Signature other) {
+        // The title of a crash may itself contain " with ", and then parses as a shorter title with traits.
+        return toString().equals(other.title) || title.equals(other.title) && other.traits.containsAll(traits);
+    }
+
+    @Override
+    public String toString() {
+        return traits.isEmpty() ? title : title + WITH + String.join(", ", traits);
+    }
+}

@@ -1,0 +1,404 @@
+package dev.pagetwin.checker.linux.vm;
+
+import dev.pagetwin.spec.syscall.Content;
+import dev.pagetwin.spec.syscall.Observation;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** What a guest reported in answer to one request. */
+public final class Trace {
+    /** See {@link #interrupt}. */
+    public static final int NO_INTERRUPT = -1;
+
+    /** How a request ended. After a stall or a panic the guest must be reset or restored. */
+    public enum End {
+        DONE,
+        /** See {@link Vm#runTo}. */
+        PAUSED,
+        /** A process of the program ended before its time; see {@link Trace#waitStatus()}. */
+        DIED,
+        STALLED,
+        PANICKED
+    }
+
+    /**
+     * A moment at which a lock was dropped or changed code ran.
+     *
+     * @param delay in instructions from the start of the call
+     * @param instruction the changed instruction, or 0
+     * @param context a hash of the innermost frames of the kernel stack
+     */
+    public record Point(int delay, int instruction, int context) {
+        public boolean inPatch() {
+            return instruction != 0;
+        }
+    }
+
+    /**
+     * A call that has returned.
+     *
+     * @param start guest time in nanoseconds
+     * @param injected whether {@code fail-nth} made something fail
+     */
+    public record Completion(Observation seen, long start, long end, boolean injected) {
+        /** Whether another call began during this one. */
+        public boolean overlaps(Completion later) {
+            return start < later.start && later.start < end;
+        }
+    }
+
+    /**
+     * What the CPUs did from the start of a call to its end.
+     *
+     * @param invalidations TLBI instructions
+     */
+    public record Cost(long instructions, long invalidations, long interrupts) {}
+
+    /** One outcome of a conditional branch among the changed instructions. */
+    public record Branch(int instruction, boolean taken) {}
+
+    /** Blocks of kernel code that had not run since the request began. */
+    private record Reached(int call, long[] blocks) {}
+
+    private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
+    private final Map<Integer, Completion> completions = new HashMap<>();
+    private final Map<Integer, long[]> pageTables = new HashMap<>();
+    private final Map<Integer, List<Point>> points = new HashMap<>();
+    private final Map<Integer, Integer> interrupts = new HashMap<>();
+    private final Map<Integer, Footprint> footprints = new HashMap<>();
+    private final Map<Integer, long[]> pageStates = new HashMap<>();
+    private final Map<Integer, Cost> costs = new HashMap<>();
+    private final Map<Integer, StringBuilder> texts = new TreeMap<>();
+    private final List<Reached> reached = new ArrayList<>();
+    private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
+    private final SortedMap<Integer, GuestState> states = new TreeMap<>();
+    private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
+    private final List<Hooks.Entry> entries = new ArrayList<>();
+    private final MmuTrace mmu = new MmuTrace();
+    private @Nullable Trace earlier;
+    private @Nullable BitSet coverage;
+    private long[] stack = {};
+    private long waitStatus;
+    private long instructions;
+    private long earlierInstructions;
+    private int earlierReached;
+    private int firstCall;
+    private int busyStates;
+    private boolean fastPaths;
+    private End end = End.DONE;
+    private String console = "";
+
+    Trace() {}
+
+    /** A trace that goes on where another has ended, at the end of a step. */
+    Trace(Trace earlier) {
+        this.earlier = earlier;
+        completions.putAll(earlier.completions);
+        pageTables.putAll(earlier.pageTables);
+        points.putAll(earlier.points);
+        interrupts.putAll(earlier.interrupts);
+        pageStates.putAll(earlier.pageStates);
+        costs.putAll(earlier.costs);
+        texts.putAll(earlier.texts);
+        reached.addAll(earlier.reached);
+        refusedSettings.putAll(earlier.refusedSettings);
+        instructions = earlier.instructions;
+        earlierInstructions = instructions;
+        earlierReached = reached.size();
+        firstCall = completions.size();
+        console = earlier.console;
+    }
+
+    /** The number that coverage gives to the kernel instruction at an address. */
+    public static int instruction(long address) {
+        return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
+    }
+
+    /** The trace up to the last pause, or null. */
+    public @Nullable Trace earlier() {
+        return earlier;
+    }
+
+    /** The first since the last pause. */
+    public int firstCall() {
+        return firstCall;
+    }
+
+    /** Calls count from 1; call 0 is the setup. */
+    public @Nullable Completion completion(int call) {
+        return completions.get(call);
+    }
+
+    /** For each base page under test, the caller's last-level descriptor after the step that this call starts. */
+    public long @Nullable [] pageTables(int call) {
+        return pageTables.get(call);
+    }
+
+    /** What {@code observe} has reported about its pages: for each, the words of {@code struct page_state}. */
+    public long @Nullable [] pageStates(int call) {
+        return pageStates.get(call);
+    }
+
+    /** Null if the call has not returned, or a racing call began after it. */
+    public @Nullable Cost cost(int call) {
+        return costs.get(call);
+    }
+
+    /** Empty unless the program was profiled. */
+    public List<Point> points(int call) {
+        return points.getOrDefault(call, List.of());
+    }
+
+    /**
+     * When a CPU first took an interrupt during a profiled call, on the clock of {@link Point#delay}, or {@link
+     * #NO_INTERRUPT}. Like the points, it is recorded only until a call reports an access or a racing call begins.
+     */
+    public int interrupt(int call) {
+        return interrupts.getOrDefault(call, NO_INTERRUPT);
+    }
+
+    /** Empty unless the call was profiled since the last pause, on a VM of {@link Vm.Image#recording}. */
+    public Footprint footprint(int call) {
+        return footprints.getOrDefault(call, Footprint.NONE);
+    }
+
+    /** Of a boot: the negative errno of each setting that could not be written, by its index. */
+    public SortedMap<Integer, Long> refusedSettings() {
+        return refusedSettings;
+    }
+
+    /** Of a boot: whether the plugin's fast paths are in use. */
+    boolean fastPaths() {
+        return fastPaths;
+    }
+
+    /** What the kernel has done to user page tables and to the TLBs since the last pause. */
+    public MmuTrace mmu() {
+        return mmu;
+    }
+
+    /** Since the last pause: the state after each step, by its first call. */
+    public SortedMap<Integer, GuestState> states() {
+        return states;
+    }
+
+    /** How many more were not read, since the kernel was still at work on user memory. */
+    public int busyStates() {
+        return busyStates;
+    }
+
+    /** The kernel instructions that ran. */
+    public BitSet coverage() {
+        BitSet ran = coverage;
+        if (ran == null) {
+            ran = new BitSet();
+            add(reached, ran);
+            coverage = ran;
+        }
+        return ran;
+    }
+
+    /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
+    public boolean addCoverageTo(BitSet ran) {
+        return add(sincePause(), ran);
+    }
+
+    private static boolean add(List<Reached> all, BitSet ran) {
+        boolean added = false;
+        for (Reached some : all) {
+            for (long block : some.blocks()) {
+                if (ran.nextClearBit(start(block)) < end(block)) {
+                    ran.set(start(block), end(block));
+                    added = true;
+                }
+            }
+        }
+        return added;
+    }
+
+    private List<Reached> sincePause() {
+        return reached.subList(earlierReached, reached.size());
+    }
+
+    /** The outcomes of changed branches since the last pause. */
+    public List<Branch> branches() {
+        return branches(Integer.MIN_VALUE, Integer.MAX_VALUE);
+    }
+
+    /** Those of them that some calls were the first to have. */
+    public List<Branch> branches(int first, int last) {
+        List<Branch> branches = new ArrayList<>();
+        for (Reached some : sincePause(first, last)) {
+            for (long block : some.blocks()) {
+                if (length(block) == 0) {
+                    branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
+                }
+            }
+        }
+        return branches;
+    }
+
+    /** The same instructions as {@link #coverage}. */
+    public Code code() {
+        return Code.of(coverage());
+    }
+
+    /** The instructions that some calls ran. Those that had run before them, since the last pause, may be left out. */
+    public Code code(int first, int last) {
+        return Code.of(sincePause(first, last).stream()
+                .flatMapToLong(some -> LongStream.of(some.blocks()))
+                .map(block -> (long) start(block) << Integer.SIZE | end(block))
+                .toArray());
+    }
+
+    private List<Reached> sincePause(int first, int last) {
+        return sincePause().stream()
+                .filter(some -> first <= some.call() && some.call() <= last)
+                .toList();
+    }
+
+    /** The files that {@code observe} has read. */
+    public String text(int call) {
+        return String.valueOf(texts.getOrDefault(call, new StringBuilder()));
+    }
+
+    /** A file that was read, or the kernel stack of a process that sleeps forever. */
+    public String text() {
+        return String.join("", texts.values());
+    }
+
+    /** The return addresses of a kernel that spins forever. */
+    public long[] stack() {
+        return stack.clone();
+    }
+
+    /** The number of instructions that the guest ran. */
+    public long instructions() {
+        return instructions;
+    }
+
+    public long instructionsSincePause() {
+        return instructions - earlierInstructions;
+    }
+
+    public long waitStatus() {
+        return waitStatus;
+    }
+
+    public End end() {
+        return end;
+    }
+
+    /** What the kernel printed. */
+    public String console() {
+        return console;
+    }
+
+    /** The kernel log of every level, if {@link Hooks} have read it. */
+    public List<Hooks.Logged> log() {
+        return List.copyOf(log.values());
+    }
+
+    /** The entries of functions with {@link Hooks}, in order. */
+    public List<Hooks.Entry> entries() {
+        return entries;
+    }
+
+    void finish(End end, String console) {
+        this.end = end;
+        this.console += console;
+    }
+
+    void add(Protocol.Message type, int call, ByteBuffer payload) {
+        switch (type) {
+            case ACCESS ->
+                accesses.computeIfAbsent(call, any -> new ArrayList<>())
+                        .add(new Observation.Access(
+                                Observation.Fault.values()[payload.get()], Content.of(payload.array(), 1)));
+            case RESULT -> {
+                Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
+                completions.put(
+                        call, new Completion(seen, payload.getLong(), payload.getLong(), payload.getLong() != 0));
+            }
+            case PAGE_TABLES -> pageTables.put(call, longs(payload));
+            case POINT ->
+                points.computeIfAbsent(call, any -> new ArrayList<>())
+                        .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
+            case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
+            case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
+            case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
+            case WORK -> instructions += payload.getLong();
+            case PAGE_STATES ->
+                pageStates.merge(
+                        call,
+                        longs(payload),
+                        (some, more) -> LongStream.concat(LongStream.of(some), LongStream.of(more))
+                                .toArray());
+            case COST -> costs.put(call, new Cost(payload.getLong(), payload.getLong(), payload.getLong()));
+            case TEXT ->
+                texts.computeIfAbsent(call, any -> new StringBuilder())
+                        .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
+            case COVERAGE -> reached.add(new Reached(call, longs(payload)));
+            case EVENTS -> mmu.add(call, payload);
+            case STATE -> {
+                if (payload.hasRemaining()) {
+                    states.put(call, GuestState.decode(payload));
+                } else {
+                    busyStates++;
+                }
+            }
+            case LOG -> {
+                long sequence = payload.getLong();
+                String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+                log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
+            }
+            case ENTRY ->
+                entries.add(new Hooks.Entry(
+                        call,
+                        payload.getLong() != 0,
+                        LongStream.of(longs(payload))
+                                .mapToInt(Trace::instruction)
+                                .toArray()));
+            case FAST_PATHS -> fastPaths = true;
+            case STEP -> end = End.PAUSED;
+            case RESET -> end = End.PANICKED;
+            case DIED -> {
+                waitStatus = payload.getLong();
+                end = End.DIED;
+            }
+            case STALL -> {
+                stack = longs(payload);
+                end = End.STALLED;
+            }
+            case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
+                throw new IllegalArgumentException(type.name());
+        }
+    }
+
+    private static int start(long block) {
+        return (int) block & Protocol.TEXT_INSTRUCTIONS - 1;
+    }
+
+    private static int end(long block) {
+        return start(block) + length(block);
+    }
+
+    private static int length(long block) {
+        return (char) (block >>> Integer.SIZE);
+    }
+
+    private static long[] longs(ByteBuffer payload) {
+        long[] longs = new long[payload.remaining() / Long.BYTES];
+        payload.asLongBuffer().get(longs);
+        return longs;
+    }
+}

@@ -1,0 +1,124 @@
+package dev.pagetwin.checker.linux.vm;
+
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
+public final class VmPool implements Vm.Image, AutoCloseable {
+    private static final Call PLAIN = Call.of(CallType.SETUP);
+
+    private final Vm.Image image;
+    private final Map<Call, Deque<Vm>> idle = new HashMap<>();
+
+    private final Deque<FutureTask<Vm>> ahead = new ConcurrentLinkedDeque<>();
+    private @Nullable String symbols;
+    private @Nullable VmPool recording;
+    private volatile boolean closed;
+
+    public VmPool(Vm.Image image) {
+        this.image = image;
+    }
+
+    @Override
+    public Vm boot(Call setup) {
+        Vm vm = take(setup);
+        FutureTask<Vm> booting = vm == null && setup.equals(PLAIN) ? ahead.poll() : null;
+        vm = booting == null ? vm : booted(booting);
+        return vm == null ? image.boot(setup) : vm;
+    }
+
+    /** Lets another thread boot a VM of the plain setup. Whoever needs it before that has begun boots it itself. */
+    public void bootAhead(Executor helpers) {
+        FutureTask<Vm> booting = new FutureTask<>(() -> {
+            if (closed) {
+                throw new CancellationException();
+            }
+            return image.boot(PLAIN);
+        });
+        ahead.add(booting);
+        helpers.execute(booting);
+    }
+
+    /** Null if the boot has failed. It fails again for a caller that wants to know why. */
+    private static @Nullable Vm booted(FutureTask<Vm> booting) {
+        try {
+            booting.run();
+            return booting.get();
+        } catch (ExecutionException failed) {
+            return null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return null;
+        }
+    }
+
+    private synchronized @Nullable Vm take(Call setup) {
+        return idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).poll();
+    }
+
+    @Override
+    public void release(Call setup, Vm vm) {
+        try {
+            if (vm.slowBecause() == null) {
+                vm.reset();
+                keep(setup, vm);
+                return;
+            }
+        } catch (GuestException ended) {
+            // Its user has met this failure already, or does not need the VM any more.
+        }
+        vm.close();
+    }
+
+    private synchronized void keep(Call setup, Vm vm) {
+        idle.computeIfAbsent(setup, any -> new ArrayDeque<>()).push(vm);
+    }
+
+    /** Reading them costs as much as a boot. */
+    @Override
+    public synchronized String symbols(Vm vm) {
+        String known = symbols == null ? image.symbols(vm) : symbols;
+        symbols = known;
+        return known;
+    }
+
+    @Override
+    public BitSet changedCode() {
+        return image.changedCode();
+    }
+
+    @Override
+    public @Nullable String oneCpuBecause() {
+        return image.oneCpuBecause();
+    }
+
+    @Override
+    public synchronized Vm.@Nullable Image recording() {
+        Vm.Image slower = image.recording();
+        recording = recording == null && slower != null ? new VmPool(slower) : recording;
+        return recording;
+    }
+
+    /** Ends the VMs that nobody uses. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        ahead.forEach(booting -> Stream.ofNullable(booted(booting)).forEach(Vm::close));
+        ahead.clear();
+        idle.values().forEach(vms -> vms.forEach(Vm::close));
+        idle.clear();
+        Stream.ofNullable(recording).forEach(VmPool::close);
+    }
+}

@@ -1,0 +1,305 @@
+package dev.pagetwin.checker.linux.kbuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.host.Sandbox;
+import dev.pagetwin.checker.common.host.Subprocess;
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.patch.Overlay;
+import dev.pagetwin.checker.linux.patch.Series;
+import dev.pagetwin.checker.linux.setup.HostPackages;
+import dev.pagetwin.checker.linux.setup.Toolchain;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What is compiled, and reported, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do. */
+class RebuildTest {
+    private static final String TOP = """
+            VERSION = 6
+            PATCHLEVEL = 12
+            .RECIPEPREFIX = >
+            export S ?= $(CURDIR)
+            allnoconfig:
+            >@cp $(KCONFIG_ALLCONFIG) $(O)/.config
+            prepare:
+            Image:
+            >@cd $(O); echo >>walks; mkdir -p mm arch/arm64/boot
+            >@cd $(O); echo "#define OPTION $$(grep -c OPTION=y .config)" >new; cmp -s new option.h || mv new option.h
+            >@cd $(O); $(MAKE) -f $(S)/scripts/Makefile.build obj=mm need-builtin=1
+            >@cd $(O); $(MAKE) -f $(S)/scripts/Makefile.vmlinux
+            """;
+    private static final String BUILD = """
+            .RECIPEPREFIX = >
+            include $(S)/mm/Makefile
+            all: $(addprefix mm/,$(obj-y))
+            >@rm -f vmlinux.a; ar crT vmlinux.a $^
+            mm/%.o: $(S)/mm/%.c
+            >@echo '  CC      $@'
+            >@$(CC) -Wp,-MMD,$@.d -I$(S)/include -I. -O2 -Wall $(KCFLAGS) -DKBUILD_BASENAME=$* -c -o $@ $<
+            >@(echo; sed '1s,^[^:]*,$@,' $@.d) >mm/.$*.o.cmd
+            -include $(wildcard mm/.*.cmd)
+            """;
+    private static final String OBJECTS = "obj-y = a.o b.o main.o";
+    private static final String BROKEN = "int = ;\n";
+
+    @TempDir
+    Path directory;
+
+    private Path config;
+    private final List<String> progress = new ArrayList<>();
+
+    @BeforeEach
+    void createTree() throws IOException {
+        assumeTrue(HostPackages.missing(HostPackages.KBUILD).isEmpty(), "needs the tools that build a kernel");
+        write("Makefile", TOP);
+        write("scripts/Makefile", "");
+        write("scripts/Makefile.build", BUILD);
+        write("scripts/Makefile.vmlinux", "vmlinux: vmlinux.a; @gcc -o $@ $$(ar t $<) && cp $@ " + Make.IMAGE);
+        write("drivers/Makefile", "");
+        write("mm/Makefile", OBJECTS);
+        for (String line : Resource.text(Make.class, "common-headers.h").split("\n")) {
+            if (line.startsWith("#include")) {
+                write("include/" + line.replaceAll(".*<|>", ""), "");
+            }
+        }
+        // As in Linux, an object shows whether the common headers were read.
+        write("include/linux/fs.h", "enum { COUNTED = __COUNTER__ };\nint declared(void);\n");
+        write("mm/own.h", "#define VALUE 1\n");
+        write("mm/a.c", "#include \"own.h\"\nint a = VALUE;\n");
+        write("mm/b.c", "#include <option.h>\nint b = OPTION;\n");
+        write("mm/main.c", "extern int a, b;\nint main(void) { return 10 * a + b; }\n");
+    }
+
+    private void write(String path, String text) throws IOException {
+        StateFiles.write(directory.resolve("linux").resolve(path), text);
+    }
+
+    private static Overlay overlay(Overlay before, Map<String, String> files) {
+        Overlay after = new Overlay(new TreeMap<>(before.files()));
+        files.forEach((path, text) -> after.files().put(path, new Overlay.Entry(Overlay.Kind.FILE, text)));
+        return after;
+    }
+
+    /** Each patch writes some files. */
+    @SafeVarargs
+    private static Series series(Map<String, String>... patches) {
+        List<Series.Patch> all = new ArrayList<>();
+        Overlay version = Overlay.NONE;
+        for (Map<String, String> files : patches) {
+            version = overlay(version, files);
+            all.add(new Series.Patch("patch", version));
+        }
+        return new Series("series", Overlay.NONE, all, List.of());
+    }
+
+    private <T> T with(Function<KernelBuilder, T> work) {
+        Toolchain tools = new Toolchain("", Sandbox.NONE);
+        Progress shown = (what, done, all) -> progress.add(what);
+        try (KernelBuilder builder =
+                new KernelBuilder(directory.resolve("linux"), config, false, directory, tools, shown, Stop.NEVER)) {
+            return work.apply(builder);
+        }
+    }
+
+    private Build build(Series series) {
+        return with(builder -> builder.build(series, series.patched()));
+    }
+
+    private void assertBuilds(Series series, int compiled, int result) {
+        Build build = build(series);
+        assertEquals(compiled, build.compiled(), "files compiled");
+        assertEquals(
+                result,
+                new Subprocess(build.image().toString())
+                        .run(directory, Duration.ofMinutes(1))
+                        .code());
+    }
+
+    private Path workspace() {
+        return directory.resolve("builds/workspaces/6.12");
+    }
+
+    private long walks() throws IOException {
+        return Files.size(workspace().resolve("objects/walks"));
+    }
+
+    private List<String> warnings(Series series) {
+        return with(builder -> builder.newWarnings(series, build(series()), build(series))).stream()
+                .map(warning -> warning.text().replaceFirst(":\\d+: warning: .*\\[", " ["))
+                .toList();
+    }
+
+    private List<MiddlePatch> middle(Series series) {
+        return with(builder -> builder.middlePatches(series, build(series()), build(series)));
+    }
+
+    @Test
+    void aRebaseCompilesOnlyWhatDependsOnIt() throws IOException {
+        assertBuilds(series(), 3, 10);
+        write("drivers/net/card.c", "int card;\n");
+        assertBuilds(series(), 0, 10);
+        write("mm/Makefile", OBJECTS + " new.o");
+        write("mm/Kconfig", "config NEW\n\tbool\n");
+        write("mm/new.c", "");
+        write("mm/own.h", "#define VALUE 2\n");
+        assertBuilds(series(), 2, 20);
+        Overlay startOfGitRange = overlay(Overlay.NONE, Map.of("mm/own.h", "#define VALUE 3\n"));
+        assertBuilds(new Series("range", startOfGitRange, List.of(), List.of()), 1, 30);
+    }
+
+    @Test
+    void anOptionCompilesOnlyItsUsersAndEachConfigSeesEveryRebase() throws IOException {
+        build(series());
+        config = Files.writeString(directory.resolve("config"), "CONFIG_OPTION=y\n");
+        assertBuilds(series(), 1, 11);
+        write("mm/own.h", "#define VALUE 2\n");
+        assertBuilds(series(), 1, 21);
+        config = null;
+        assertBuilds(series(), 1, 20);
+        assertThat(Directories.directories(workspace().getParent())).containsExactly(workspace());
+    }
+
+    @Test
+    void onlyTheLastConfigsKeepTheirObjects() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            config = Files.writeString(directory.resolve("config"), "CONFIG_NUMBER=" + i + "\n");
+            assertBuilds(series(), i == 0 ? 3 : 0, 10);
+        }
+        assertThat(workspace().resolve("sets").toFile().list())
+                .filteredOn(name -> name.startsWith("base"))
+                .hasSize(4);
+    }
+
+    @Test
+    void anEditWalksNoMakefileAndTheLastSeriesCostsNothing() throws IOException {
+        build(series());
+        long walks = walks();
+        assertBuilds(series(Map.of("mm/a.c", "int a = 2;\n")), 1, 20);
+        assertBuilds(series(Map.of("mm/a.c", "int a = 3;\n")), 1, 30);
+        assertBuilds(series(Map.of("mm/b.c", "int b = 4;\n")), 1, 14);
+        assertEquals(walks, walks());
+        assertThrows(CompileError.class, () -> build(series(Map.of("mm/b.c", BROKEN))));
+        assertBuilds(series(Map.of("mm/b.c", "int b = 5;\n")), 1, 15);
+    }
+
+    @Test
+    void anIncrementalImageEqualsOneFromNothing() throws IOException {
+        build(series());
+        write("mm/main.c", "int main(void) { return __COUNTER__; }\n");
+        byte[] incremental = build(series()).imageBytes();
+        new BuildCache(directory).clean();
+        assertThat(build(series()).imageBytes()).isEqualTo(incremental);
+    }
+
+    @Test
+    void aBrokenBaseShowsBeforeOtherFilesAreCompiledAndItsLogStays() throws IOException {
+        build(series());
+        write("mm/own.h", "#define VALUE 2\n");
+        write("mm/main.c", BROKEN);
+        progress.clear();
+        CompileError error = assertThrows(CompileError.class, () -> build(series()));
+        assertThat(progress).noneMatch(line -> line.startsWith("compiling file"));
+        assertThat(String.join("\n", error.output())).contains("mm/main.c:1:5: error: ", "| int = ;");
+        assertBuilds(series(Map.of("mm/main.c", "int main(void) { return 7; }\n")), 1, 7);
+        assertThat(progress).anyMatch(line -> line.startsWith("without the series, the kernel does not build"));
+        assertThat(Path.of(error.lines().get(0).replaceFirst(".* in ", "")))
+                .content()
+                .contains("mm/main.c:1:5");
+    }
+
+    @Test
+    void onlyNewWarningsAreReportedAlsoFromTheCache() throws IOException {
+        String old = "int b;\nvoid f(void) { int x; }\n";
+        write("mm/b.c", old);
+        Series series = series(Map.of("mm/b.c", "void g(void) { int x; }\n" + old));
+        assertThat(warnings(series)).containsExactly("mm/b.c:1 [-Wunused-variable]");
+        Directories.delete(workspace());
+        assertThat(warnings(series)).containsExactly("mm/b.c:1 [-Wunused-variable]");
+        assertThat(workspace()).doesNotExist();
+    }
+
+    @Test
+    void aHeaderCanWarnInUnchangedFiles() {
+        Series series =
+                series(Map.of("mm/own.h", "#define VALUE 1; static int x\n", "include/linux/mm.h", "#warning\n"));
+        assertThat(warnings(series))
+                .hasSize(2)
+                .anyMatch(text -> text.endsWith("[-Wunused-variable]"))
+                .contains("include/linux/mm.h:1 [-Wcpp]");
+    }
+
+    @Test
+    void aWarningThatThePrecompiledHeaderHidInTheBaseIsNotNew() throws IOException {
+        String old = "#pragma GCC diagnostic warning \"-Wmissing-prototypes\"\nint declared(void) { return 0; }\n";
+        write("mm/b.c", old + "int b;\n");
+        Series series = series(Map.of("mm/b.c", old + "int b = 1;\n"));
+        assertThat(warnings(series)).isEmpty();
+        assertThat(build(series()).warnings()).isEmptyFile();
+        assertThat(build(series).warnings()).isNotEmptyFile();
+    }
+
+    @Test
+    void middlePatchesAreTestedWithoutAKernelEach() throws IOException {
+        Series series = series(
+                Map.of("mm/b.c", BROKEN),
+                Map.of("mm/b.c", "int b;\n", "mm/unbuilt.c", BROKEN),
+                Map.of("mm/own.h", "#define RENAMED 1\n"),
+                Map.of("mm/a.c", "#include \"own.h\"\nint a = RENAMED;\n"),
+                Map.of("mm/own.h", BROKEN),
+                Map.of("mm/own.h", "#define RENAMED 2\n"),
+                Map.of("mm/Makefile", OBJECTS + " late.o"),
+                Map.of("mm/late.c", ""));
+        List<MiddlePatch> tested = middle(series);
+        assertThat(tested)
+                .map(patch -> patch.status() + " " + patch.files())
+                .containsExactly(
+                        "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0", "COMPILES 1", "BROKEN 0");
+        assertThat(tested.get(2).output()).anyMatch(line -> line.contains("'VALUE' undeclared"));
+        assertThat(Directories.directories(directory.resolve("builds/kernels"))).hasSize(2);
+        Directories.delete(workspace());
+        assertEquals(tested, middle(series));
+        assertThat(workspace()).doesNotExist();
+    }
+
+    @Test
+    void theEstimateComesFromTheFilesThatAreOutOfDate() throws IOException {
+        build(series());
+        assertThat(progress).anyMatch(line -> line.endsWith(" of 3")).noneMatch(line -> line.contains("left"));
+        write("mm/own.h", "#define VALUE 2\n");
+        progress.clear();
+        build(series());
+        assertThat(progress).noneMatch(line -> line.endsWith(" of 3"));
+        BuildProgress estimate = new BuildProgress((what, done, all) -> progress.add(what), Stop.NEVER);
+        estimate.compiled(Map.of("small", 10_000_000L, "large", 90_000_000L), List.of("small"), 60);
+        assertThat(progress).endsWith("compiling file 1 of 2, about 9 min left");
+    }
+
+    @Test
+    void aCommandEvictsOnlyWhatOthersHaveLeft() {
+        Build earlier = build(series(Map.of("mm/a.c", "int a;\n")));
+        System.setProperty("pagetwin.env." + BuildCache.LIMIT, "0");
+        try {
+            assertThat(build(series()).image()).exists();
+        } finally {
+            System.clearProperty("pagetwin.env." + BuildCache.LIMIT);
+        }
+        assertThat(earlier.directory()).doesNotExist();
+        assertThat(workspace()).exists();
+    }
+}

@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.linux.litmus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LitmusTest {
+    static Litmus parse(String text) {
+        return Litmus.parse("t", text.replace("; ", "\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            setup                                      | t:2:1: found the end of the file
+            mmap; mremp                                | t:2:1: found 'mremp', expected a call; did you mean mremap?
+            mmap len=2 mte=true                        | t:1:12: found mte=true, expected no, yes
+            hibernate                                  | t:1:1: found hibernate, expected it with setup ram=large
+            mmap; setup                                | t:2:1: found setup, expected only one
+            mmap len=$n                                | t:1:10: found $n, expected a variable
+            for n in 1,2; mmap                         | t:1:5: found n, expected a variable that a call uses
+            for n in 4..1; mmap len=$n                 | t:1:10: found 4..1, expected a rising range
+            for n in 1 2; mmap len=$n                  | t:1:10: found 1 2, expected values
+            for n in; mmap len=$n                      | t:1:9: found the end of the line
+            for n in 1..200; for m in 1..200           | t:2:10: found 1..200, expected at most 10,000 cases
+            for n in 1,0; mmap len=$n                  | t:2:6: found len=0, expected 1 to 8192 (with n=0)
+            setup pages=2; mmap len=4                  | t:2:1: found mmap len=4, expected pages within
+            mmap; read mm=B                            | t:2:1: found read mm=B, expected a process that exists
+            mmap delay=*                               | t:1:1: found mmap delay=*, expected race=
+            mmap race=2 delay=*; load                  | t:1:1: found mmap race=2 delay=*, expected 2 more calls
+            mmap race=1; exit                          | t:1:1: found mmap race=1, expected calls that can race
+            mmap race=1; observe                       | t:2:1: found observe, expected it before or after
+            mmap fail-nth=*; load fail-nth=*           | t:2:6: found fail-nth=*, expected it in only one call
+            mmap; hwpoison                             | t:2:1: found hwpoison, expected it with setup unchecked=yes
+            fork                                       | t:1:1: found fork, expected it with child=B
+            mmap; load; stg tag=3                      | t:3:1: found stg tag=3, expected it with mte=yes in line 1
+            fork child=B; fork child=C; fork child=B   | t:3:1: found fork child=B, expected a call that the specification
+            a: mmap; a: load                           | t:2:1: found a second call a
+            mmap; load; forbid 3:data=1                | t:3:8: found 3:data=1, expected one of the calls 1,2
+            mmap; load; forbid 2:tag=1                 | t:3:8: found 2:tag=1, expected a fact of load: result, signal, data
+            mmap; ldg; forbid 2:tag=16                 | t:3:8: found 2:tag=16, expected tag=0..15
+            mmap; forbid 1:result=ENOMEN               | t:2:8: found 1:result=ENOMEN, expected result=
+            mmap; observe; forbid 2:ksm                | t:3:8: found 2:ksm, expected a fact of observe
+            mmap fail-nth=*; forbid 1:result=ENOMEM    | t:2:8: found 1:result=ENOMEM, expected setup unchecked=yes
+            for n in 1,2; mmap len=$n; forbid n=3 1:result=0 | t:3:8: found n=3, expected values among 1,2
+            mmap; require                              | t:2:8: found the end of the line, expected CALL:FACT
+            """)
+    void aMistakeHasItsPlace(String text, String message) {
+        assertThatThrownBy(() -> parse(text)).isInstanceOf(BadInput.class).hasMessageStartingWith(message);
+    }
+
+    @Test
+    void moreCallsThanTheExecutorTakesAreAMistake() {
+        assertThatThrownBy(() -> parse("mmap" + "; load".repeat(5000)))
+                .hasMessage("t:2049:1: found load, expected at most 2,048 calls");
+    }
+
+    @Test
+    void theListingOfAReportIsATest() {
+        Program program =
+                Program.parse("setup pages=4; mmap mte=yes; stg tag=1 race=1 delay=70; madvise.pageout; read");
+        String listing =
+                String.join("\n", KernelCex.listing(new Finding(program, Failure.of(Failure.Kind.LOST_TAGS, 4, ""))));
+        assertThat(parse(listing).cases()).extracting(Litmus.Case::program).containsExactly(program);
+    }
+
+    @Test
+    void variablesMultiplyAndTheRangeFitsEachCase() {
+        Litmus test =
+                parse("# Why?; #; # No question.; for to in 4..6; for n in 1, 2; mmap len=2; mremap len=$n to=$to");
+        assertThat(test.question()).isEqualTo("Why?");
+        assertThat(test.cases())
+                .extracting(one -> one.program().setup().get(Arg.PAGES))
+                .containsExactly(5, 6, 6, 7, 7, 8);
+        assertThat(test.describe(test.cases())).isEqualTo("to=4..6 n=1,2");
+        assertThat(test.describe(test.cases().subList(1, 6))).isEqualTo("to=4 n=2; to=5,6 n=1,2");
+    }
+
+    @Property
+    void anyTextIsATestOrBadInput(@ForAll("words") List<String> words) {
+        try {
+            assertThat(parse(String.join(" ", words)).cases()).isNotEmpty();
+        } catch (BadInput e) {
+            assertThat(e).hasMessageMatching("t:\\d+:\\d+: found .*, expected .*");
+        }
+    }
+
+    @Provide
+    Arbitrary<List<String>> words() {
+        return Arbitraries.of(
+                        "; mmap|; load|; exit|; fork child=B|; setup|; for n in|1..2|*|va=$n|$n|race=1|delay=*|kill=yes|mm=B|; a:|; forbid|1:result=0|n=1|:|=|#"
+                                .split("\\|"))
+                .list()
+                .ofMaxSize(8);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {"1,2,3,0,0,5,6|1..3,0*2,5,6", "1..3,1..3|(1..3)*2", "no,yes,no|no,yes,no"})
+    void listsArePrintedShort(String values, String text) {
+        assertThat(Ranges.text(Ranges.expand(values))).isEqualTo(text);
+    }
+}

@@ -1,0 +1,217 @@
+package dev.pagetwin.checker.linux.litmus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.search.Engine;
+import dev.pagetwin.checker.linux.search.JobResult;
+import dev.pagetwin.checker.linux.search.Kernels;
+import dev.pagetwin.checker.linux.search.Patch;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SweepTest {
+    private static final String RACE = "mmap; store data=1; madvise.pageout race=1 delay=*; load; observe";
+
+    private final List<String> failures = new ArrayList<>();
+
+    private Sweep sweep(Litmus test, String bugs, int threads, boolean exhaustive) {
+        FakeKernel kernel = FakeKernel.parse(bugs);
+        Capabilities features = new Capabilities("0.0", FakeVm.PAGE_SIZE, Map.of(), true);
+        Sweep.Listener listener = new Sweep.Listener() {
+            @Override
+            public void take(JobResult result) {
+                result.failures()
+                        .forEach(failed -> failures.add(failed.ours().get(0).title()));
+            }
+
+            @Override
+            public void at(String what, long done, long all) {}
+
+            @Override
+            public boolean requested() {
+                return false;
+            }
+        };
+        // With one thread, an engine needs no closing and stays usable for lookFor.
+        Engine engine = new Engine.Threads(new Kernels(features, Patch.NONE, kernel, null), threads, listener);
+        Sweep sweep = new Sweep(new Runner(kernel), features, engine, listener, true);
+        sweep.run(test.cases(), exhaustive);
+        if (threads > 1) {
+            engine.close();
+        }
+        return sweep;
+    }
+
+    private OutcomeTable table(String text, String patched, String base) {
+        Litmus test = LitmusTest.parse(text);
+        return new OutcomeTable(
+                test, sweep(test, patched, 1, false), base == null ? null : sweep(test, base, 1, false));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "mlock race=1, load, munlock",
+                "load race=1, mlock, munlock",
+                "load, munlock race=1, mlock",
+                "setup cpus=2, munlock race=1"
+            })
+    void eachCallIsPreemptedOnOneCpuAndOnTwo(String trigger) {
+        table("mmap; mlock race=2 delay=*; load; munlock", "warning bug on " + trigger, null);
+        assertThat(failures).containsOnly("WARNING in bug");
+    }
+
+    @Test
+    void eachInjectedFailureIsCheckedForLeaks() {
+        OutcomeTable table = table("mmap; munmap fail-nth=*", "leak 4 committed memory on munmap fail-nth=4", null);
+        assertThat(failures).containsExactly("leaked committed memory");
+        assertThat(table.tested().extent()).contains("4 injected failures", "5 runs checked for leaks");
+    }
+
+    @Test
+    void onlyAnExhaustiveSweepClaimsEveryInstruction() {
+        Litmus test = LitmusTest.parse("fork child=B; munmap kill=yes delay=*");
+        String bug = "warning bug on munmap delay=12345";
+        assertThat(sweep(test, bug, 1, false).extent())
+                .anyMatch(line -> line.contains("only some shared accesses") && line.contains("--exhaustive"));
+        assertThat(failures).isEmpty();
+        assertThat(sweep(test, bug, 1, true).extent()).contains("swept every instruction");
+        assertThat(failures).containsExactly("WARNING in bug");
+    }
+
+    @Test
+    void anOpenRaceSaysSoAndIsJudgedInSequence() {
+        OutcomeTable table = table(
+                "mmap len=2; store len=2 data=1 race=1 delay=*; madvise.pageout; read", "lost-data on read", null);
+        assertThat(table.tested().extent()).anyMatch(line -> line.startsWith("unchecked:"));
+        assertThat(failures).containsExactly("lost data");
+    }
+
+    @Test
+    void otherTimingIsNoChange() {
+        assertThat(table(RACE, "small-folios on load race=1; shift 1", "small-folios on load race=1")
+                        .change())
+                .isEmpty();
+        OutcomeTable fixed = table(
+                "mmap; load race=1 delay=5000; sleep; observe",
+                "small-folios on load race=1; shift 1",
+                "small-folios on load race=1");
+        assertThat(fixed.change()).isEmpty();
+        assertThat(fixed.uncompared()).isOne();
+    }
+
+    @Test
+    void anOutcomeThatOnlyOneSampleHasHitIsNoChange() {
+        OutcomeTable table = table(RACE, "small-folios on load delay=5000", "small-folios on load delay=5003");
+        assertThat(table.change()).isEqualTo("1 outcome only with the patch");
+        table.base().lookFor(table.tested());
+        assertThat(table.change()).isEmpty();
+    }
+
+    @Test
+    void aFactThatDependsOnTheStartTimeIsNoChangeAndHidesNoOther() {
+        OutcomeTable table = table(
+                "for n in 2,3; mmap len=$n; observe",
+                "small-folios on mmap len=2; large-folios on mmap len=3",
+                "small-folios on sleep, mmap");
+        table.tested().confirmAgainst(table.base());
+        assertThat(table.lines())
+                .filteredOn(line -> line.contains("only"))
+                .hasSize(2)
+                .allMatch(line -> line.contains("n=3"));
+    }
+
+    @Test
+    void outcomesAreComparedCaseByCase() {
+        OutcomeTable table = table(
+                "for n in 2..4; mmap len=$n; observe", "small-folios on mmap len=2", "small-folios on mmap len=3");
+        assertThat(table.lines())
+                .containsExactly(
+                        "  2: observe",
+                        "    base   patch  outcome",
+                        "       1       0  2:!valid for n=2 (only on the base)",
+                        "       0       1  2:valid for n=2 (only with the patch)",
+                        "       1       0  2:valid for n=3 (only on the base)",
+                        "       0       1  2:!valid for n=3 (only with the patch)",
+                        "       1       1  2:!valid for n=4");
+    }
+
+    @Test
+    void theTableDoesNotDependOnTheThreads() {
+        Litmus test = LitmusTest.parse(RACE);
+        Sweep one = sweep(test, "", 1, false);
+        Sweep three = sweep(test, "", 3, false);
+        assertThat(new OutcomeTable(test, three, null).lines()).isEqualTo(new OutcomeTable(test, one, null).lines());
+        assertThat(three.extent()).isEqualTo(one.extent());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            require r:data=1..3       |
+            require r:data=1,2        | n=2
+            require n=1 r:data=1,2    |
+            require r:!data=1         | n=1
+            forbid r:data=3           | n=2
+            forbid r:data=2 r:data=3  |
+            forbid r:data=2 1:result=0 | n=1,2
+            forbid r:data=2 1:result=EINVAL |
+            exists r:data=2           |
+            exists r:data=3           | n=1
+            """)
+    void aClaimHoldsPageByPageAndCaseByCase(String claim, String broken) {
+        assertThat(table(
+                                "for n in 1,2; mmap len=2; store len=2 data=$n vary=by-page; r: read len=2; " + claim,
+                                "",
+                                null)
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .isEqualTo(broken == null ? List.of() : List.of("FAIL: " + claim + " does not hold for " + broken));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"forbid", "require", "exists"})
+    void aFailedRunDecidesNoClaimAndNoChange(String kind) {
+        OutcomeTable table = table("mmap; load; " + kind + " 2:data=0", "warning bug on load", "");
+        assertThat(table.brokenClaims()).extracting(TestResult::verdict).containsExactly(Verdict.INCONCLUSIVE);
+        assertThat(table.change()).isEmpty();
+    }
+
+    @Test
+    void aClaimIsAboutEachPageThatIsObserved() {
+        assertThat(table("for n in 0..7; mmap len=8; store va=$n data=1; o: observe len=8; forbid o:present", "", null)
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:present does not hold for n=0..7");
+    }
+
+    @Test
+    void aCaseThatMissesItsAssumedStateIsInconclusiveAndHidesNoOther() {
+        OutcomeTable table =
+                table("for n in 1,2; mmap; store data=$n; r: load; assume r:data=1; require r:data=3", "", null);
+        assertThat(table.brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly(
+                        "INCONCLUSIVE: assume r:data=1 does not hold for n=2",
+                        "FAIL: require r:data=3 does not hold for n=1");
+    }
+
+    @Test
+    void aCaseThatBreaksAClaimOnTheBaseHidesNoOther() {
+        String test = "for n in 1,2; mmap len=2; munmap len=$n; mmap; o: observe; forbid o:valid";
+        assertThat(table(test, "small-folios on munmap", "small-folios on munmap len=2")
+                        .brokenClaims())
+                .extracting(TestResult::text)
+                .containsExactly("FAIL: forbid o:valid does not hold for n=1; it does on the base");
+    }
+}

@@ -1,0 +1,112 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.linux.vm.Trace;
+import dev.pagetwin.checker.linux.vm.Traces;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The reports are made up, in the formats of Linux 6.1 to 7.3. */
+class CrashesTest {
+    private static final String SYMBOLS = "ffff800000001000 T inner\ngarbage\nffff800000002000 t __arm64_sys_demo\n";
+
+    private static Failure find(Trace trace) {
+        return Crashes.find(trace, 7, new Symbols(SYMBOLS)::stack);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            WARNING: CPU: 0 PID: 71 at mm/demo.c:12 demo+0x1c/0x40 | WARNING in demo
+            WARNING: mm/demo.c:12 at demo+0x1c/0x40, CPU#0: init/71 | WARNING in demo
+            [    1.500000][   T71] WARNING: CPU: 0 PID: 71 at mm/demo.c:12 demo.isra.0+0x1c/0x40 | WARNING in demo
+            page dumped because: VM_WARN_ON_FOLIO(demo) | WARNING in inner
+            page dumped because: VM_BUG_ON_PAGE(demo) | BUG in inner
+            kernel BUG at mm/demo.c:12! | BUG in inner
+            mm/demo.c:12: bad pmd 0000000000001234. | bad pmd
+            Unable to handle kernel paging request at virtual address ffff000000001234 | oops in inner
+            Internal error: Oops: 0000000096000004 [#1] SMP | oops in inner
+            BUG: Bad page state in process init  pfn:41234 | BUG: Bad page state
+            BUG: Bad rss-counter state mm:abcd1234 type:MM_ANONPAGES val:1 | BUG: Bad rss-counter state
+            BUG: KASAN: use-after-free in demo+0x1c/0x40 | BUG: KASAN: use-after-free in demo
+            BUG kmalloc-128 (Not tainted): Right Redzone overwritten | BUG kmalloc-128
+            pagealloc: memory corruption | pagealloc: memory corruption
+            UBSAN: shift-out-of-bounds in mm/demo.c:12:3 | UBSAN: shift-out-of-bounds in mm/demo.c
+            demo: Bad swap file entry 00000123 | demo: Bad swap file entry
+            demo: Bad swap file entry c00000000000123 | demo: Bad swap file entry
+            WARNING: possible recursive locking detected | WARNING: possible recursive locking detected
+            Kernel panic - not syncing: demo | Kernel panic - not syncing: demo
+            """)
+    void aTitleHasNoAddressOrProcess(String line, String title) {
+        Failure failure = find(Traces.printed("booted\n" + line + "\npc : inner+0x8/0x20\nlr : outer+0x4/0x10\n"));
+        assertThat(failure.title()).isEqualTo(title);
+        assertThat(failure.call()).isEqualTo(7);
+        assertThat(failure.sensitive()).isTrue();
+    }
+
+    @Test
+    void theFirstReportIsKeptWithoutRegisters() {
+        String console = "BUG: first\nx29: 0\nsp : 0\n inner+0x8/0x20\n---[ end trace 0 ]---\nBUG: second\n";
+        assertThat(find(Traces.printed(console)).detail()).isEqualTo("BUG: first\n inner+0x8/0x20");
+    }
+
+    private static String dump(String message, String caller) {
+        return message + """
+                CPU: 0 UID: 0 PID: 42 Comm: init Not tainted 6.12.1 #1
+                Hardware name: demo
+                Call trace:
+                 show_stack+0x14/0x1c (C)
+                 dump_stack_lvl+0x58/0x74
+                 dump_stack+0x14/0x1c
+                 %s+0x3c/0x16c
+                 outer+0x4/0x10
+                """.formatted(caller);
+    }
+
+    @Test
+    void aStackDumpIsNamedByItsCallerUnlessItBelongsToAReport() {
+        String dump = dump("", "demo.isra.0");
+        for (String console : new String[] {dump, dump.replaceAll("(?m)^", "[    1.500000][   T42] ")}) {
+            Failure failure = find(Traces.printed(console + "later\n"));
+            assertThat(failure.title()).isEqualTo("stack dump in demo");
+            assertThat(failure.detail()).isEqualTo(console.strip());
+            assertThat(Failure.titled(failure.source(), failure.title())).matches(failure::sameAs);
+        }
+        assertThat(find(Traces.printed(dump("BUG: demo\n", "inner"))).title()).isEqualTo("BUG: demo");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            name failslab, interval 1, probability 0, space 0, times 1 | inner
+            init: page allocation failure: order:0, mode:0xcc0(GFP_KERNEL) | inner
+            __kmem_cache_create_args(demo) failed with error -12 | inner
+            percpu: allocation failed, size=8 | inner
+            init invoked oom-killer: order=0 | inner
+            GUP no longer grows the stack in init | inner
+            FAULT_FLAG_ALLOW_RETRY missing 80 | inner
+            reworded | should_fail_ex
+            reworded | warn_alloc
+            reworded | dump_header
+            """)
+    void aProvokedStackDumpIsNoFailureAndHidesNoOther(String message, String caller) {
+        String provoked = dump(message + "\n", caller);
+        assertThat(find(Traces.printed(provoked + provoked))).isNull();
+        assertThat(find(Traces.printed(provoked + dump("", "demo"))).title()).isEqualTo("stack dump in demo");
+    }
+
+    @Test
+    void ordinaryMessagesAreNoCrash() {
+        assertThat(find(Traces.printed("Adding 64k swap\ndemo: DEBUG: on\npage dumped because: demo\n")))
+                .isNull();
+    }
+
+    @Test
+    void aLoopIsNamedByItsSystemCallAndASleepByItsFunction() {
+        Failure spins = find(Traces.stalled("", 0xffff800000001010L, 0xffff800000002008L, 0x4000));
+        assertThat(spins.text()).startsWith("stall in demo at call 7: no return");
+        assertThat(spins.detail()).isEqualTo(" inner+0x10\n __arm64_sys_demo+0x8\n 0x4000\n");
+        assertThat(find(Traces.stalled("[<0>] __arm64_sys_demo+0x8/0x20\n")).text())
+                .isEqualTo("stall in __arm64_sys_demo at call 7: a call sleeps forever");
+    }
+}

@@ -1,0 +1,42 @@
+package dev.pagetwin.checker.linux.oracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.pagetwin.checker.linux.vm.FakeKernel;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ProgramMonitorTest {
+    private static Execution run(String kernel, long budget) {
+        return ProgramMonitor.run(new Runner(FakeKernel.parse(kernel)), 0, true, budget, any -> true);
+    }
+
+    @Test
+    void joinsTheSlices() {
+        Execution run = run("", 5000);
+        assertThat(run.output()).isEqualTo("ok 1\nok 2\n");
+        assertThat(run.waitStatus()).isZero();
+        assertThat(run.failures()).isEmpty();
+        assertThat(run.checked()).endsWith("leak check over 1 run");
+    }
+
+    @Test
+    void stopsAtItsBudgetOrOnRequest() {
+        assertThat(run("", 500).unfinished()).isEqualTo("500 instructions");
+        assertThatThrownBy(() -> ProgramMonitor.run(new Runner(FakeKernel.CORRECT), 0, true, 5000, done -> done == 0))
+                .hasMessage("interrupted");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "warning early on mmap, WARNING in early",
+        "warning late on munmap, WARNING in late",
+        "leak 4 committed memory on mmap; leftover 8 committed memory on mmap, leaked committed memory",
+        "leak 4 committed memory on mmap, leaked committed memory"
+    })
+    void findsWhatTheProgramCannotSee(String kernel, String title) {
+        assertThat(run(kernel, 5000).failures()).extracting(Failure::title).containsExactly(title);
+    }
+}

@@ -1,0 +1,227 @@
+package dev.pagetwin.checker.linux.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.calls.Feature;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.compare.Comparison;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
+import dev.pagetwin.checker.linux.search.strategy.FaultInjection;
+import dev.pagetwin.checker.linux.search.strategy.Races;
+import dev.pagetwin.checker.linux.search.strategy.RandomPrograms;
+import dev.pagetwin.checker.linux.search.strategy.SavedPrograms;
+import dev.pagetwin.checker.linux.search.strategy.SlowPaths;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.StartState;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.triage.Bugs;
+import dev.pagetwin.checker.linux.triage.Finding;
+import dev.pagetwin.checker.linux.triage.Judge;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** One search of fake kernels, with the real strategies, scheduler and judge. It ends at the first new bug. */
+public final class FakeSearch implements Scheduler.Listener {
+    public static final Capabilities FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+
+    /** In steps. A search that ends at its first bug needs a small part of it. */
+    public static final long AMPLE = 150_000;
+
+    /** Small folios, since the fake takes time for each page. */
+    public static final List<StartState> STARTS = Stream.of(
+                    "default", "backing=shared", "tags=none,lru=multi-gen", "folio=mthp")
+            .map(StartState::parse)
+            .toList();
+
+    public final Corpus corpus;
+    public final List<JobResult> results = new ArrayList<>();
+    private final Bugs bugs;
+    private Engine engine;
+    private Predicate<FakeSearch> done = search -> search.bugs().stream().anyMatch(Bug::isNew);
+    private List<KernelInput> inputs = List.of();
+    private List<StartState> starts = STARTS;
+    private Dice dice = new Dice(1);
+    private List<Scheduler.Row> rows = List.of();
+
+    public FakeSearch(Kernels kernels) {
+        BitSet changedCode = new BitSet();
+        kernels.patch().changed().addTo(changedCode);
+        Runner base = kernels.compared() ? new Runner(kernels.base()) : null;
+        Judge judge = new Judge(new Runner(kernels.tested()), FEATURES, base, changedCode, List.of(), Stop.NEVER);
+        this.corpus = new Corpus(kernels, false);
+        this.bugs = new Bugs(judge, new Bugs.Listener() {});
+        this.engine = new Engine.Threads(kernels, 1, Stop.NEVER);
+    }
+
+    /** Some capabilities with a feature turned off. */
+    public static Capabilities without(Capabilities kernel, Feature feature, String reason) {
+        Map<Feature, Capabilities.Reason> missing = new TreeMap<>(kernel.missing());
+        missing.putIfAbsent(feature, Capabilities.Reason.unavailable(reason));
+        return new Capabilities(kernel.release(), kernel.pageSize(), missing, kernel.countsSlabs());
+    }
+
+    public static FakeSearch of(String patched, String base, CallType... changed) {
+        return new FakeSearch(kernels(patched, base, changed));
+    }
+
+    /** {@code base} may be null. The patch has changed the code of some calls. */
+    public static Kernels kernels(String patched, String base, CallType... changed) {
+        BitSet changedCode = new BitSet();
+        Stream.of(changed).forEach(type -> changedCode.set(FakeVm.firstInstruction(type)));
+        Patch patch = Patch.of(changedCode, FakeVm.functions(), changedCode);
+        return new Kernels(FEATURES, patch, FakeKernel.parse(patched), base == null ? null : FakeKernel.parse(base));
+    }
+
+    /** A counterexample whose last call once lost data. */
+    public static KernelInput input(String name, String calls) {
+        Program program = Program.parse(calls);
+        Failure failure = Failure.of(Failure.Kind.LOST_DATA, program.calls().size(), "made up");
+        return new KernelInput.Calls(
+                name, new KernelCex("6.12", FakeVm.PAGE_SIZE, "pagetwin replay a.cex", new Finding(program, failure)));
+    }
+
+    public FakeSearch on(Engine other) {
+        engine = other;
+        return this;
+    }
+
+    public FakeSearch until(Predicate<FakeSearch> condition) {
+        done = condition;
+        return this;
+    }
+
+    public FakeSearch replaying(KernelInput... files) {
+        inputs = List.of(files);
+        return this;
+    }
+
+    public FakeSearch from(String start) {
+        starts = List.of(StartState.parse(start));
+        return this;
+    }
+
+    public FakeSearch seeded(long seed) {
+        dice = new Dice(seed);
+        return this;
+    }
+
+    /** Makes the last move of each state, so that the corpus has it. */
+    public FakeSearch make(Checks checks, String... states) {
+        List<Visit.Plan> plans = Stream.of(states)
+                .map(State::parse)
+                .map(state -> new Visit.Plan(state.before(), List.of(state.last()), checks))
+                .toList();
+        return run(new Visit.Tour(plans, Long.MAX_VALUE));
+    }
+
+    public FakeSearch run(Job job) {
+        engine.submit(job);
+        JobResult result = engine.take();
+        corpus.add(result);
+        take(Name.BREADTH_FIRST, result);
+        return this;
+    }
+
+    public FakeSearch check(long steps, Name... strategies) {
+        return run(
+                SearchBudget.of(steps), Stream.of(strategies).collect(Collectors.toMap(name -> name, this::strategy)));
+    }
+
+    /** A complete search from the first start state. */
+    public FakeSearch explore(int depth) {
+        return run(
+                SearchBudget.UNLIMITED,
+                Map.of(Name.BREADTH_FIRST, BreadthFirst.complete(corpus, starts.subList(0, 1), depth)));
+    }
+
+    public FakeSearch run(SearchBudget budget, Map<Name, Strategy> strategies) {
+        Scheduler scheduler = new Scheduler(corpus, strategies);
+        scheduler.run(engine, budget, this);
+        rows = scheduler.rows();
+        return this;
+    }
+
+    private Strategy strategy(Name name) {
+        return switch (name) {
+            case BREADTH_FIRST ->
+                BreadthFirst.sampling(corpus, starts, List.of(), dice.split(), BreadthFirst.Mechanism.CHECK);
+            case REPLAY -> new SavedPrograms(inputs, Set.of(), dice.split());
+            case FAULT_INJECTION -> new FaultInjection(corpus, List.of(), dice.split());
+            case RACES -> new Races(corpus, dice.split());
+            case RANDOM -> new RandomPrograms(corpus, starts, dice.split());
+            case SLOW_PATHS -> new SlowPaths(corpus, List.of(), true);
+        };
+    }
+
+    public List<Bug> bugs() {
+        return bugs.all();
+    }
+
+    /** The first failure that is blamed on the patch. */
+    public Finding blamed() {
+        assertThat(bugs()).anyMatch(Bug::isNew);
+        return bugs().stream().filter(Bug::isNew).findFirst().orElseThrow().finding();
+    }
+
+    public List<Scheduler.Row> rows() {
+        return rows;
+    }
+
+    public long count(String counter) {
+        return corpus.total().statistics().get(counter);
+    }
+
+    public Comparison comparison() {
+        return Comparison.of(corpus, Stop.NEVER);
+    }
+
+    /** All that a report is made from. */
+    public List<Object> result() {
+        JobResult total = corpus.total();
+        return List.of(
+                rows,
+                total.statistics().group(""),
+                total.coverage(),
+                total.branches(),
+                total.changedRaces(),
+                bugs(),
+                corpus.entries(),
+                corpus.transitions());
+    }
+
+    @Override
+    public long take(Name strategy, JobResult result) {
+        results.add(result);
+        result.failures().stream()
+                .takeWhile(any -> !requested())
+                .forEach(failed -> bugs.add(failed.earlier(), failed.program(), failed.ours()));
+        return 0;
+    }
+
+    @Override
+    public boolean requested() {
+        return done.test(this);
+    }
+
+    @Override
+    public void progress(long spent, long budget) {}
+}

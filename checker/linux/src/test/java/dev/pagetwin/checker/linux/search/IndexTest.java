@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.linux.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.oracle.KernelFunction;
+import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.search.strategy.BreadthFirst;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.State;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.spec.syscall.CallType;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+public class IndexTest {
+    private static final List<String> FILES = List.of("failing", "plain", "cold");
+    public static final Index INDEX = build();
+
+    private static Index build() {
+        Index.Builder builder = new Index.Builder(FakeVm.functions(), Progress.NONE, Stop.NEVER);
+        FakeSearch.of("warning made_up on mlock", null)
+                .until(any -> false)
+                .make(Checks.DIRECTED, "default; madvise.cold fail-nth=1", "default; fork; fork; madvise.cold")
+                .make(Checks.DIRECTED, "default; fork; madvise.cold", "default; mprotect fail-nth=1")
+                .make(Checks.DIRECTED, "default; munlock", "default; fork; munlock", "backing=shared; fork; munlock")
+                .make(Checks.DIRECTED, "default; mlock", "tags=none; mlock")
+                .replaying(
+                        FakeSearch.input("cold", "setup; mmap; madvise.cold; read"),
+                        FakeSearch.input("plain", "setup; mmap; read"),
+                        FakeSearch.input("failing", "setup; mmap; mlock; read"))
+                .check(FakeSearch.AMPLE, Name.REPLAY)
+                .results
+                .forEach(result -> builder.take(Name.BREADTH_FIRST, result));
+        return builder.build(FakeSearch.STARTS, FILES);
+    }
+
+    private static Predicate<KernelFunction> named(String name) {
+        return function -> function.name().equals(name);
+    }
+
+    @Test
+    void aPathHasItsCheapestProgramAndAnInjectedFailureOnlyIfItNeedsOne() {
+        assertThat(INDEX.entering(named("madvise.cold")))
+                .startsWith(State.parse("default; fork; madvise.cold"))
+                .noneMatch(state -> state.last().injected());
+        assertThat(INDEX.entering(named("mprotect"))).containsExactly(State.parse("default; mprotect fail-nth=1"));
+    }
+
+    @Test
+    void aFailureOfTheBaseIsKeptOnceAndIsNoSeed() {
+        assertThat(INDEX.failures()).extracting(one -> one.failure().title()).containsExactly("WARNING in made_up");
+        assertThat(INDEX.entering(named("mlock"))).isEmpty();
+    }
+
+    @Test
+    void aCounterexampleIsRedundantIfItPassesAndHasNoPathOfItsOwn() {
+        assertThat(INDEX.redundant(FILES, named("madvise.cold"))).containsExactly("plain");
+        assertThat(INDEX.redundant(FILES, named("mmap"))).hasSize(1).doesNotContain("failing");
+    }
+
+    @Test
+    void itsProgramsLeadASearchToThePatch() {
+        FakeSearch search = FakeSearch.of("lost-data on fork, madvise.cold, read", "", CallType.COLD);
+        List<State> seeds = INDEX.entering(named("madvise.cold"));
+        Strategy strategy = BreadthFirst.sampling(
+                search.corpus, FakeSearch.STARTS, seeds, new Dice(1), List.of(BreadthFirst.Mechanism.SEED));
+        assertThat(search.run(SearchBudget.of(SearchBudget.JOB), Map.of(Name.BREADTH_FIRST, strategy))
+                        .bugs())
+                .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aCostlierProgramIsKeptOnlyForANewValue() {
+        assertThat(INDEX.entering(named("munlock")))
+                .containsExactly(State.parse("default; munlock"), State.parse("backing=shared; fork; munlock"));
+    }
+
+    @Test
+    void noCounterexampleIsRedundantForAFunctionThatNothingEnters() {
+        assertThat(INDEX.redundant(FILES, named("collapse"))).isEmpty();
+    }
+}

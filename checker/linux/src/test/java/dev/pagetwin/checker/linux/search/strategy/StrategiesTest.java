@@ -1,0 +1,274 @@
+package dev.pagetwin.checker.linux.search.strategy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.linux.calls.Promise;
+import dev.pagetwin.checker.linux.compare.Change;
+import dev.pagetwin.checker.linux.replay.KernelInput;
+import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.checker.linux.search.Strategy;
+import dev.pagetwin.checker.linux.search.Strategy.Name;
+import dev.pagetwin.checker.linux.search.Transition;
+import dev.pagetwin.checker.linux.search.Visit;
+import dev.pagetwin.checker.linux.search.Visit.Checks;
+import dev.pagetwin.checker.linux.state.Dice;
+import dev.pagetwin.checker.linux.state.Move;
+import dev.pagetwin.checker.linux.triage.Bug;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each strategy alone, on fake kernels whose patch has changed MADV_COLD. */
+class StrategiesTest {
+    private static final String CHANGED = "default; madvise.cold";
+
+    private static FakeSearch search(String patched) {
+        return FakeSearch.of(patched, "", CallType.COLD);
+    }
+
+    private static Stream<String> paths(FakeSearch search) {
+        return search.corpus.transitions().stream()
+                .map(one -> one.from().moves().toString())
+                .distinct();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            BREADTH_FIRST   | lost-data on madvise.cold, madvise.pageout, read               | madvise.pageout
+            BREADTH_FIRST   | lost-data on fork, madvise.cold mm=B, read                     | fork
+            BREADTH_FIRST   | lost-data on setup zswap=yes, madvise.cold, read               | zswap=yes
+            BREADTH_FIRST   | lost-data on madvise.cold, migrate, read                       | migrate
+            BREADTH_FIRST   | leak pages on madvise.cold                                     | madvise.cold
+            REPLAY          | lost-data on store data=77, madvise.cold, read                 | data=77
+            FAULT_INJECTION | warning made_up on madvise.cold fail-nth=3                     | fail-nth=3
+            FAULT_INJECTION | warning made_up on madvise.cold kill=yes                       | kill=yes
+            FAULT_INJECTION | leak pages on madvise.cold fail-nth=1                          | fail-nth=1
+            RACES           | warning unrecorded on madvise.cold race=1, mlock               | race=
+            RACES           | warning made_up on mlock race=1, madvise.cold                  | race=
+            RACES           | warning made_up on stg tag=3 race=1, madvise.cold              | race=
+            RACES           | warning made_up on setup cpus=2, madvise.cold race=1           | cpus=2
+            RACES           | warning made_up on setup kmem=yes, stg                         | kmem=yes
+            RACES           | warning made_up on madvise.cold resume=1                       | resume=
+            RANDOM          | lost-data on madvise.cold, mremap, madvise.cold, read          | mremap
+            """)
+    void findsItsKindOfBug(Name strategy, String bug, String needed) {
+        FakeSearch search =
+                search(bug).replaying(FakeSearch.input("one", "setup; mmap; store data=77; madvise.cold; read"));
+        if (strategy == Name.RACES || strategy == Name.FAULT_INJECTION) {
+            assertThat(search.make(Checks.DIRECTED, CHANGED).bugs()).isEmpty();
+        }
+        assertThat(search.check(FakeSearch.AMPLE, strategy).blamed().program().toString())
+                .contains(needed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RACES, 'mlock race=1, madvise.cold'", "FAULT_INJECTION, madvise.cold fail-nth=3"})
+    void aNewPathIsCheckedForLeaks(Name strategy, String trigger) {
+        FakeSearch search = search("branch on " + trigger + "; leak pages on " + trigger)
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, strategy);
+        assertThat(search.blamed().failure().title()).isEqualTo("leaked pages");
+    }
+
+    @Test
+    void lateAllocationsFailWhileChangedCodeHasNotRun() {
+        FakeSearch search = FakeSearch.of(
+                        "shift 60; warning made_up on madvise.cold fail-nth=3", "", CallType.COLD, CallType.COMPACT)
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, Name.FAULT_INJECTION);
+        assertThat(search.blamed().program().toString()).contains("fail-nth=63");
+    }
+
+    @Test
+    void aNewPathLeadsToABugThatNeedsThreeCalls() {
+        FakeSearch search = search("branch on fork, madvise.cold; lost-data on fork, mlock, madvise.cold, read")
+                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+        assertThat(search.blamed().program().calls())
+                .extracting(Call::type)
+                .containsSubsequence(CallType.FORK, CallType.MLOCK, CallType.COLD, CallType.READ);
+    }
+
+    /** The first schedule with that outcome may be one that cannot be compared, or the first of its job. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4})
+    void aRaceWithANewOutcomeIsComparedWithTheBase(int seed) {
+        String race = " on madvise.cold race=1, madvise.cold";
+        FakeSearch search = FakeSearch.of("kept-block" + race, "slow 0" + race, CallType.COLD)
+                .seeded(seed)
+                .until(one -> !one.corpus.total().changedRaces().isEmpty())
+                .make(Checks.DIRECTED, CHANGED)
+                .check(FakeSearch.AMPLE, Name.RACES);
+        assertThat(search.comparison().changes()).singleElement().matches(Change::inRace);
+    }
+
+    @Test
+    void aTransitionWithANewPathIsComparedWithTheBase() {
+        FakeSearch search = search("branch on fork, madvise.cold; count made_up on fork, madvise.cold")
+                .until(one -> one.corpus.changesBehaviour())
+                .check(FakeSearch.AMPLE, Name.BREADTH_FIRST);
+        assertThat(search.comparison().changes()).hasSize(1);
+    }
+
+    @Test
+    void aConditionThatOnlyTheBaseHasTellsPathsApart() {
+        for (String base : List.of("", "branch on fork, madvise.cold")) {
+            FakeSearch search = FakeSearch.of("", base, CallType.COLD)
+                    .make(Checks.DIRECTED, CHANGED, "default; fork; madvise.cold");
+            assertThat(search.corpus.transitions().stream()
+                            .map(one -> one.reach().path())
+                            .distinct())
+                    .hasSize(base.isEmpty() ? 1 : 2);
+        }
+    }
+
+    @Test
+    void aRandomCallThatReachesThePatchJoinsTheCorpus() {
+        FakeSearch search = search("").until(one -> one.corpus.hit()).check(FakeSearch.AMPLE, Name.RANDOM);
+        assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
+    }
+
+    @Test
+    void aCompleteSearchGoesOnOnlyFromNewStatesThatHavePassed() {
+        String kernel = "warning made_up on mlock";
+        FakeSearch search = FakeSearch.of(kernel, kernel, CallType.MUNLOCK).explore(2);
+        assertThat(search.bugs()).singleElement().matches(Bug::known);
+        assertThat(paths(search))
+                .anyMatch(path -> path.contains("madvise.pageout"))
+                .anyMatch(path -> path.contains("vmsplice"))
+                .noneMatch(path -> path.matches(".*(store|willneed|mlock|,).*"));
+        assertThat(search.rows().get(0).leftOut().values()).containsOnly(0L);
+    }
+
+    @Test
+    void noStrategyRefersToAnother() throws IOException {
+        List<Class<?>> all = List.of(
+                BreadthFirst.class,
+                SavedPrograms.class,
+                FaultInjection.class,
+                Races.class,
+                RandomPrograms.class,
+                SlowPaths.class);
+        assertThat(all).hasSameSizeAs(Name.values());
+        for (Class<?> strategy : all) {
+            for (Class<?> member : strategy.getNestMembers()) {
+                try (InputStream file = member.getResourceAsStream("/" + path(member) + ".class")) {
+                    String constants = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1);
+                    assertThat(all)
+                            .filteredOn(other -> constants.contains(path(other)))
+                            .containsExactly(strategy);
+                }
+            }
+        }
+    }
+
+    private static String path(Class<?> type) {
+        return type.getName().replace('.', '/');
+    }
+
+    @Test
+    void aCrashOfACallThatIsOnlyTimedIsReported() {
+        FakeSearch search = search("warning made_up on mlock")
+                .run(worker -> worker.profile(Program.parse("setup; mmap"), Call.of(CallType.MLOCK)));
+        assertThat(search.blamed().failure().title()).isEqualTo("WARNING in made_up");
+    }
+
+    @Test
+    void replaySaysWhatItHasLeftOut() {
+        List<KernelInput> inputs = Stream.of("one", "two", "three")
+                .map(name -> FakeSearch.input(name, "setup; mmap; read"))
+                .toList();
+        assertThat(new SavedPrograms(inputs, Set.of("two"), new Dice(1))
+                        .with(Promise.ALL.subList(0, 3))
+                        .leftOut()
+                        .values())
+                .containsExactly(2L, 1L, 3L);
+    }
+
+    private static FakeSearch promises(String kernel) {
+        SavedPrograms replay = new SavedPrograms(List.of(), Set.of(), new Dice(1)).with(Promise.ALL);
+        return search(kernel).run(SearchBudget.UNLIMITED, Map.of(Strategy.Name.REPLAY, replay));
+    }
+
+    @Test
+    void replayRunsAndCountsEachPromise() {
+        Statistics counts = promises("").corpus.total().statistics();
+        assertThat(Promise.ALL)
+                .allSatisfy(promise -> assertThat(counts.get(Statistics.PROMISE + promise.name()))
+                        .isEqualTo(promise.programs().stream()
+                                .filter(one -> !one.uses(Arg.RAM))
+                                .mapToLong(one -> one.calls().size())
+                                .sum()));
+        assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())
+                .isEqualTo("WARNING in made_up");
+    }
+
+    @Test
+    void thePagesBesideTheRangeOfACallAreReadBack() {
+        assertThat(search("lost-data on madvise.cold, read va=12")
+                        .make(Checks.DIRECTED, "folio=contpte; madvise.cold inner")
+                        .bugs())
+                .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aFileIsReadBackAfterItsLastMappingHasGone() {
+        FakeSearch search = search("warning made_up on munmap, mmap, read, madvise.pageout, read");
+        assertThat(search.make(Checks.READ_BACK, "backing=shared; munmap").bugs())
+                .anyMatch(Bug::isNew);
+    }
+
+    @Test
+    void aCallThatReachesThePatchIsMadeOnEachPartOfAPlainFolio() {
+        FakeSearch search = search("").make(Checks.DIRECTED, "folio=mthp,sharing=forked,swap=brd; madvise.cold");
+        Strategy sweep = BreadthFirst.sampling(
+                search.corpus, FakeSearch.STARTS, List.of(), new Dice(1), List.of(BreadthFirst.Mechanism.SWEEP));
+        Visit.Tour tour = (Visit.Tour) sweep.next();
+        assertThat(tour.plans())
+                .extracting(plan -> plan.state().toString())
+                .containsExactly("folio=mthp", "folio=mthp,tags=none");
+        assertThat(tour.plans())
+                .allSatisfy(plan -> assertThat(plan.moves()).hasSize(4).allMatch(move -> move.type() == CallType.COLD));
+        search.run(tour);
+        assertThat(sweep.next()).isNull();
+    }
+
+    @Test
+    void aCallThatRevokesAccessMeetsReclaimInItsFlush() {
+        FakeSearch search = FakeSearch.of("warning made_up on madvise.free, reclaim resume-flush=2", "", CallType.FREE)
+                .make(Checks.DIRECTED, "default; madvise.free")
+                .check(FakeSearch.AMPLE, Name.RACES);
+        assertThat(search.blamed().program().toString()).contains("resume-flush=2");
+    }
+
+    @Test
+    void aCallAlwaysRacesWithOneThatNeedsNoMmapLock() {
+        Races races = new Races(search("").make(Checks.DIRECTED, CHANGED).corpus, new Dice(1));
+        assertThat(Stream.generate(races::next).limit(10))
+                .allSatisfy(job -> assertThat(((Races.Sample) job).racing())
+                        .extracting(Move::type)
+                        .contains(CallType.RECLAIM));
+    }
+
+    @Test
+    void aSearchKnowsWhetherItStillFindsNewPaths() {
+        FakeSearch search = search("branch on fork, madvise.cold").make(Checks.DIRECTED, CHANGED);
+        search.make(Checks.DIRECTED, "tags=none; madvise.cold", "swap=brd; madvise.cold", "folio=mthp; madvise.cold");
+        assertThat(search.corpus.findsNewPaths()).isFalse();
+        search.make(Checks.DIRECTED, "default; fork; madvise.cold");
+        assertThat(search.corpus.findsNewPaths()).isTrue();
+    }
+}

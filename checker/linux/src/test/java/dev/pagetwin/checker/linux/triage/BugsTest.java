@@ -1,0 +1,85 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static dev.pagetwin.checker.linux.triage.JudgeTest.finding;
+import static dev.pagetwin.checker.linux.triage.JudgeTest.judge;
+import static dev.pagetwin.checker.linux.triage.JudgeTest.runner;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BugsTest implements Bugs.Listener {
+    private static final Program LOCKS = Program.parse("setup; mmap; store data=1; mlock; read");
+    private static final Program FORKS = Program.parse("setup; mmap; store data=1; fork child=B; read");
+
+    private final List<Finding> saved = new ArrayList<>();
+    private final List<Bug> announced = new ArrayList<>();
+
+    @Override
+    public Runnable save(Finding finding) {
+        saved.add(finding);
+        return () -> saved.remove(saved.size() - 1);
+    }
+
+    @Override
+    public void found(Bug bug) {
+        announced.add(bug);
+    }
+
+    @Test
+    void savesAndAnnouncesABugOnceAndCountsItsHits() {
+        String patched = "lost-data on mlock, read";
+        Bugs bugs = new Bugs(judge(patched, "", Stop.NEVER), this);
+        assertThat(bugs.add(List.of(), FORKS, runner(patched).check(FORKS).failures()))
+                .isNull();
+        for (int hits = 1; hits <= 3; hits++) {
+            assertThat(bugs.add(finding(patched, LOCKS)).count()).isEqualTo(hits);
+        }
+        assertThat(saved).hasSize(1);
+        assertThat(announced).singleElement().matches(Bug::isNew);
+    }
+
+    @Test
+    void discardsTheProgramOfAKnownBug() {
+        String patched = "warning new_name on mlock";
+        Bugs bugs = new Bugs(judge(patched, "warning old_name on mlock", Stop.NEVER), this);
+        assertThat(bugs.add(finding(patched, LOCKS)).known()).isTrue();
+        assertThat(saved).isEmpty();
+    }
+
+    @Test
+    void aKnownBugDoesNotAbsorbANewOneWithItsTitle() {
+        String base = "lost-data on fork, read";
+        String patched = base + "; lost-data on mlock, read";
+        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);
+        List.of(FORKS, LOCKS, FORKS, LOCKS).forEach(program -> bugs.add(finding(patched, program)));
+        assertThat(bugs.all()).extracting(Bug::isNew).containsExactly(false, true);
+        assertThat(bugs.all()).extracting(Bug::count).containsExactly(2, 2);
+    }
+
+    @Test
+    void reportsTheFirstLeakCounterThatTheBaseDoesNotLeak() {
+        String base = "leak pages on mlock";
+        String patched = base + "; leak pins on mlock; leak committed memory on mlock";
+        Bugs bugs = new Bugs(judge(patched, base, Stop.NEVER), this);
+        bugs.add(List.of(), LOCKS, runner(patched).check(LOCKS).failures());
+        assertThat(bugs.all())
+                .filteredOn(Bug::isNew)
+                .extracting(bug -> bug.signature().title())
+                .containsExactly("leaked pins");
+    }
+
+    @Test
+    void anUnconfirmedFailureDoesNotAbsorbANewOne() {
+        Finding finding = finding("warning f on mlock", LOCKS);
+        Bug blamed = new Bug(finding.signature(), new Judgement.New(finding), 1);
+        Bug unconfirmed =
+                new Bug(finding.signature(), new Judgement.Unconfirmed(finding, Judgement.Reason.INTERRUPTED), 1);
+        assertThat(unconfirmed.covers(blamed)).isFalse();
+        assertThat(unconfirmed.covers(unconfirmed)).isTrue();
+        assertThat(blamed.covers(unconfirmed)).isTrue();
+    }
+}

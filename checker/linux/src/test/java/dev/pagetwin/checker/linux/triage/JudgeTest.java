@@ -1,0 +1,386 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.calls.Capabilities;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.linux.oracle.Runner;
+import dev.pagetwin.checker.linux.triage.Judgement.Known;
+import dev.pagetwin.checker.linux.triage.Judgement.New;
+import dev.pagetwin.checker.linux.triage.Judgement.Reason;
+import dev.pagetwin.checker.linux.triage.Judgement.Rule;
+import dev.pagetwin.checker.linux.triage.Judgement.Unconfirmed;
+import dev.pagetwin.checker.linux.vm.FakeKernel;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.checker.linux.vm.Vm;
+import dev.pagetwin.checker.linux.vm.VmPool;
+import dev.pagetwin.spec.syscall.Arg;
+import dev.pagetwin.spec.syscall.Call;
+import dev.pagetwin.spec.syscall.CallType;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each rule and each reason, and beside it the nearest case in which the patch is to blame. */
+class JudgeTest {
+    static final Capabilities ALL_FEATURES = new Capabilities("fake", FakeVm.PAGE_SIZE, Map.of(), true);
+
+    private static final Program PROGRAM = Program.parse("""
+            setup pages=4
+            mmap len=4
+            store len=4 data=7
+            mlock va=1
+            munlock va=1
+            madvise.pageout len=4 race=1 delay=5100
+            load va=2
+            madvise.guard-install va=3
+            read len=2
+            munmap len=4 fail-nth=3""");
+
+    static Runner runner(String kernel) {
+        return new Runner(FakeKernel.parse(kernel));
+    }
+
+    static Finding finding(String kernel, Program program) {
+        Failure failure = runner(kernel).check(program).failure();
+        assertThat(failure).as("the failure of " + kernel).isNotNull();
+        return new Finding(program, failure);
+    }
+
+    /** {@code base} may be null. */
+    static Judge judge(String patched, String base, Stop stop, String... baseline) {
+        List<Signature> known = Stream.of(baseline).map(Signature::parse).toList();
+        return new Judge(runner(patched), ALL_FEATURES, base == null ? null : runner(base), new BitSet(), known, stop);
+    }
+
+    private static Judgement judgement(String patched, String base, String... baseline) {
+        return judge(patched, base, Stop.NEVER, baseline).judge(finding(patched, PROGRAM), true);
+    }
+
+    private static Rule rule(Judgement judgement) {
+        assertThat(judgement).isInstanceOf(Known.class);
+        return ((Known) judgement).rule();
+    }
+
+    private static Reason reason(Judgement judgement) {
+        assertThat(judgement).isInstanceOf(Unconfirmed.class);
+        return ((Unconfirmed) judgement).why();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SAME_ON_BASE   | lost-data on mlock, read           | lost-data on mlock, read
+            SAME_ON_BASE   | late-warning f on mlock            | late-warning f on mlock
+            SAME_ON_BASE   | leak 2 pages on mlock              | leak 3 pages on mlock
+            BASE_FAILS_TOO | warning new_name on mlock          | warning old_name on mlock
+            BASE_FAILS_TOO | lost-data on mlock, read           | wrong-data on mlock, read
+            OTHER_TIMING   | panic f on madvise.pageout race=1  | panic f on madvise.pageout race=1; shift 3
+            OTHER_TIMING   | stall f on munmap fail-nth=3       | stall f on munmap fail-nth=3; shift 2
+            OTHER_TIMING   | leak pages on munmap fail-nth=3    | leak pages on munmap fail-nth=3; shift -1
+            OTHER_TIMING   | leak pages on munmap fail-nth=3    | leak pages on munmap fail-nth=3; shift 20
+            OTHER_TIMING   | panic f on madvise.pageout race=1  | panic old_name on madvise.pageout race=1; shift 1
+            OTHER_TIMING   | lost-data on madvise.pageout race=1, read | wrong-data on madvise.pageout race=1, read; shift 1
+            OTHER_TIMING   | warning f on madvise.pageout race=1, munmap fail-nth=3 | warning f on madvise.pageout race=1, munmap fail-nth=3; shift 1
+            OTHER_FRAMES   | lost-data on mlock, read           | lost-data on mlock, read after store len=30
+            OTHER_FRAMES   | warning f on mlock                 | warning f on sleep wait=3400, mlock
+            OTHER_FRAMES   | late-warning f on mlock            | late-warning f on mlock after store len=30
+            SAME_ON_BASE   | leak pages on mlock                | leak pages on mlock; wrong-result on mmap
+            """)
+    void excusesABugOfTheBaseByANamedRule(Rule rule, String patched, String base) {
+        assertThat(rule(judgement(patched, base))).isEqualTo(rule);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            the base is correct       | lost-data on mlock, read                          | ''
+            the race is new           | panic f on madvise.pageout race=1                 | shift 1
+            the error path is new     | leak pages on munmap fail-nth=3                   | shift 1
+            the base leaks less       | leak 3 pages on mlock                             | leak 2 pages on mlock
+            the base leaks elsewhere  | leak pages on mlock; leak 50 pages on munlock     | leak 50 pages on munlock
+            the base leaks another    | leak pages on mlock                               | leak pins on mlock
+            the base fails later      | wrong-result on munlock; wrong-result on munmap   | wrong-result on munmap
+            the base crashes later    | lost-data on load; panic f on munmap              | panic f on munmap
+            only the patch crashes    | wrong-result on mlock; panic g on munlock         | wrong-result on mlock
+            the base lacks the call   | warning f on madvise.guard-install                | wrong-result on madvise.guard-install
+            other frames, other bug   | warning f on mlock                                | warning g on mlock after store len=30
+            other frames, other call  | wrong-result on mlock, munlock                    | wrong-result on mlock after store len=30
+            other frames, a leak      | leak pages on mlock                               | leak pages on mlock after store len=30
+            its setting was not asked | warning f on mlock                                | warning f on setup zswap=yes, mlock
+            """)
+    void blamesThePatch(String although, String patched, String base) {
+        assertThat(judgement(patched, base)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void doesNotShrinkIntoABugOfTheBase() {
+        String base = "leak 50 pages on mmap";
+        Judgement judgement = judgement(base + "; leak pages on mlock", base);
+        assertThat(judgement).isInstanceOf(New.class);
+        assertThat(judgement.finding().failure().amount()).isEqualTo(51);
+    }
+
+    @Test
+    void doesNotShrinkIntoAShiftedErrorPathOfTheBase() {
+        String base = "leak 50 pages on mlock fail-nth=2";
+        String patched = base + "; shift 1; leak pages on munlock";
+        Program program = PROGRAM.with(2, mlock -> mlock.with(Arg.FAIL_NTH, 3));
+        assertThat(judge(patched, base, Stop.NEVER).judge(finding(patched, program), true))
+                .isInstanceOf(New.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"wrong-result on munmap", "panic f on munmap"})
+    void aLaterFailureOfTheBaseIsNoExcuse(String base) {
+        String patched = "lost-data on load";
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isInstanceOf(New.class);
+        assertThat(reason(judge(patched, base, Stop.NEVER, "lost data").judge(raw, false)))
+                .isEqualTo(Reason.BASE_FAILS_LATER);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MREMAP, lost data, true", "MLOCK, lost data, false", "MREMAP, lost tags, false"})
+    void aListedBugIsKnownIfNoChangedLineRan(CallType changed, String listed, boolean known) {
+        String patched = "lost-data on mlock, read";
+        Judge judge = new Judge(
+                runner(patched),
+                ALL_FEATURES,
+                runner(""),
+                instructionsOf(changed),
+                List.of(Signature.parse(listed)),
+                Stop.NEVER);
+        Judgement judgement = judge.judge(finding(patched, PROGRAM), true);
+        assertThat(judgement)
+                .isEqualTo(known ? new Known(judgement.finding(), Rule.NO_CHANGED_CODE) : new New(judgement.finding()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MREMAP, true", "MLOCK, false"})
+    void aListedBugIsNewIfTheBaseRunsADeletedLine(CallType deleted, boolean known) {
+        String patched = "lost-data on mlock, read";
+        Vm.Image base = new Vm.Image() {
+            @Override
+            public Vm boot(Call setup) {
+                return FakeKernel.parse("").boot(setup);
+            }
+
+            @Override
+            public BitSet changedCode() {
+                return instructionsOf(deleted);
+            }
+        };
+        List<Signature> listed = List.of(Signature.parse("lost data"));
+        Judge judge = new Judge(
+                runner(patched),
+                ALL_FEATURES,
+                new Runner(new VmPool(base)),
+                instructionsOf(CallType.MREMAP),
+                listed,
+                Stop.NEVER);
+        assertThat(judge.judge(finding(patched, PROGRAM), true)).isInstanceOf(known ? Known.class : New.class);
+    }
+
+    private static BitSet instructionsOf(CallType changed) {
+        BitSet changedCode = new BitSet();
+        changedCode.set(FakeVm.firstInstruction(changed));
+        return changedCode;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400", "4"})
+    void aLeakOfTheBaseWithOtherSettingsHidesNoOther(int amount) {
+        String base = "leak " + amount + " committed memory on setup zswap=yes, mmap";
+        assertThat(judgement(base + "; leak 4 committed memory on mmap, mlock", base, "leaked committed memory"))
+                .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aWrongValueOfTheBaseDoesNotExcuseACrashAfterIt() {
+        String base = "wrong-result on mlock";
+        Judgement judgement = judgement(base + "; panic g on mlock, munlock", base);
+        assertThat(reason(judgement)).isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+        assertThat(judgement.finding().failure().title()).isEqualTo("oops in g");
+    }
+
+    @Test
+    void kmallocObjectsAreNotCountedWhileSlabsAreCharged() {
+        Runner runner = runner("leak kmalloc-128 objects on mlock; leak anon_vma objects on mlock");
+        assertThat(runner.check(PROGRAM).failures()).hasSize(2);
+        assertThat(runner.check(new Program(PROGRAM.setup().with(Arg.KMEM, true), PROGRAM.calls()))
+                        .failures())
+                .extracting(Failure::title)
+                .containsExactly("leaked anon_vma objects");
+    }
+
+    @Test
+    void aShiftedLeakHasAsManyErrorPaths() {
+        String base = "leak pages on munmap fail-nth=1; leak pages on munmap fail-nth=4";
+        assertThat(rule(judgement(base + "; shift 2", base))).isEqualTo(Rule.OTHER_TIMING);
+    }
+
+    @Test
+    void aRenamedCrashDoesNotMakeItsNewNameKnown() {
+        Judge judge = judge("warning g on mlock; warning g on fork", "warning f on mlock", Stop.NEVER);
+        assertThat(rule(judge.judge(finding("warning g on mlock", PROGRAM), true)))
+                .isEqualTo(Rule.BASE_FAILS_TOO);
+        assertThat(judge.judge(finding("warning g on fork", Program.parse("setup; fork child=B")), true))
+                .isInstanceOf(New.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"madvise.pageout race=1", "munmap fail-nth=3"})
+    void triesOtherTimingsOfAnEarlierProgramToo(String call) {
+        String base = "warning f on fork after " + call;
+        Program forks = Program.parse("setup; fork child=B");
+        Finding raw = new Finding(
+                List.of(PROGRAM),
+                forks,
+                runner(base).run(List.of(PROGRAM), forks, false).failure());
+        assertThat(rule(judge(base, base + "; shift 1", Stop.NEVER).judge(raw, true)))
+                .isEqualTo(Rule.OTHER_TIMING);
+        assertThat(judge(base, "shift 1", Stop.NEVER).judge(raw, true)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void baselineExcusesOnlyWhatItListsAndOnlyWithoutABase() {
+        String kernel = "lost-data on mlock, read";
+        String listed = judgement(kernel, null).finding().signature().toString();
+        assertThat(listed).isEqualTo("lost data with mlock");
+        assertThat(rule(judgement(kernel, null, listed))).isEqualTo(Rule.BASELINE);
+        assertThat(judgement(kernel, null, "lost data with madvise.guard-install"))
+                .isInstanceOf(New.class);
+        assertThat(judgement(kernel, "", listed)).isInstanceOf(New.class);
+    }
+
+    @Test
+    void screensWithoutRunningTheKernelUnderTest() {
+        String kernel = "warning f on mlock";
+        Finding raw = finding(kernel, PROGRAM);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").alreadyKnown(raw)))
+                .isEqualTo(Rule.BASELINE);
+        assertThat(rule(judge("", kernel, Stop.NEVER).alreadyKnown(raw))).isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judge("", null, Stop.NEVER, "WARNING in g").alreadyKnown(raw))
+                .isNull();
+        assertThat(judge("", "", Stop.NEVER, "WARNING in f").alreadyKnown(raw)).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"zswap=yes", "swap=loop", "swap=tiny", "readahead=none", "mglru=yes"})
+    void triesOtherSettingsForABugThatTheBaseIsKnownToHave(String setting) {
+        String base = "warning f on setup " + setting + ", mlock";
+        assertThat(rule(judgement("warning f on mlock", base, "WARNING in f"))).isEqualTo(Rule.OTHER_SETTINGS);
+    }
+
+    @Test
+    void otherSettingsAreNoExcuseIfTheBasePassesWithAllOfThem() {
+        String patched = "wrong-result on setup swap=loop zswap=yes mglru=yes readahead=none, munlock";
+        Program program =
+                new Program(Call.parse("setup pages=4 swap=loop zswap=yes mglru=yes readahead=none"), PROGRAM.calls());
+        assertThat(judge(patched, "", Stop.NEVER, "wrong result").judge(finding(patched, program), true))
+                .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aNewPathToACrashOfTheBaseIsUnconfirmed() {
+        String base = "warning f on fork";
+        String patched = base + "; warning f on mlock";
+        Judge judge = judge(patched, base, Stop.NEVER);
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge.judge(raw, true)).isInstanceOf(New.class);
+        assertThat(judge.alreadyKnown(finding(base, Program.parse("setup; fork child=B"))))
+                .isNotNull();
+        assertThat(reason(judge.judge(raw, true))).isEqualTo(Reason.NEW_PATH_TO_KNOWN_CRASH);
+    }
+
+    /** On the base, munlock hides the bug. On the patched kernel it does not. */
+    @ParameterizedTest
+    @CsvSource({
+        "warning f on mlock, MUNLOCK, Known",
+        "warning f on mlock, MLOCK, Unconfirmed",
+        "wrong-result on mlock, MUNLOCK, New"
+    })
+    void aCrashIsTheBasesIfItsShrunkProgramRunsNoChangedLine(String bug, CallType changed, String expected) {
+        Judge judge = new Judge(
+                runner(bug),
+                ALL_FEATURES,
+                runner(bug + " unless munlock"),
+                instructionsOf(changed),
+                List.of(),
+                Stop.NEVER);
+        Program program = Program.parse("setup; mmap; munlock; mlock");
+        assertThat(judge.judge(finding(bug, program), true).getClass().getSimpleName())
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void theBaseGetsAsManyRunsToShowALateCrash() {
+        String patched = "late-warning 2 f on mlock; cache 7 kmalloc-128 objects on mlock";
+        assertThat(rule(judgement(patched, patched.replace("2 f", "6 f"), "WARNING in f")))
+                .isEqualTo(Rule.SAME_ON_BASE);
+        assertThat(judgement(patched, patched.replace("2 f", "999 f"), "WARNING in f"))
+                .isInstanceOf(New.class);
+    }
+
+    @Test
+    void aLeakOnMoreErrorPathsIsUnconfirmed() {
+        String base = "leak pages on munmap fail-nth=2";
+        assertThat(reason(judgement(base + "; leak pages on munmap fail-nth=3", base)))
+                .isEqualTo(Reason.MORE_ERROR_PATHS);
+    }
+
+    @Test
+    void failuresOfDifferentOraclesCannotBeCompared() {
+        assertThat(reason(judgement("warning f on munlock", "wrong-result on munlock")))
+                .isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+    }
+
+    @Test
+    void aFailureThatDoesNotRepeatIsUnconfirmedUnlessTheBaselineListsIt() {
+        Finding raw = finding("warning f on mlock", PROGRAM);
+        assertThat(reason(judge("", "", Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", "", Stop.NEVER, "WARNING in f").judge(raw, true)))
+                .isEqualTo(Rule.KNOWN_AND_UNREPEATABLE);
+        assertThat(reason(judge("", null, Stop.NEVER).judge(raw, true))).isEqualTo(Reason.DOES_NOT_REPEAT);
+        assertThat(rule(judge("", null, Stop.NEVER, "WARNING in f").judge(raw, true)))
+                .isEqualTo(Rule.BASELINE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            value = {"''", "none"},
+            nullValues = "none")
+    void anInterruptedJudgeBlamesNobody(String base) {
+        String patched = "warning f on mlock";
+        assertThat(reason(judge(patched, base, () -> true).judge(finding(patched, PROGRAM), true)))
+                .isEqualTo(Reason.INTERRUPTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            value = {"''", "none"},
+            nullValues = "none")
+    void shrinksOnlyIfAskedTo(String base) {
+        String patched = "warning f on mlock";
+        Finding raw = finding(patched, PROGRAM);
+        assertThat(judge(patched, base, Stop.NEVER).judge(raw, false)).isEqualTo(new New(raw));
+    }
+
+    @Test
+    void aReportNamesTheRule() {
+        assertThat(Rule.OTHER_TIMING.text()).contains("timing: the base fails");
+    }
+
+    @Test
+    void aKnownCrashThatFollowsALeakOfTheBaseIsNotBlamedOnThePatch() {
+        String late = "late-warning f on mlock";
+        assertThat(reason(judgement(late, "leak pages on mlock", "WARNING in f")))
+                .isEqualTo(Reason.BASE_FAILS_OTHERWISE);
+        assertThat(judgement(late, "leak pages on mlock")).isInstanceOf(New.class);
+    }
+}

@@ -1,0 +1,47 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.linux.oracle.Failure;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.spec.syscall.Violation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class KnownFailuresTest {
+    private static Failure observed(Violation.Kind kind) {
+        return new Failure(
+                Failure.Kind.valueOf(kind.name()),
+                "",
+                1,
+                "",
+                "",
+                new Violation.Mismatch(kind, 0, 0, 0, List.of(1L)),
+                0);
+    }
+
+    @Test
+    void aPossibleSecurityBugIsListedByItsTitleOnly() throws IOException {
+        List<String> harmless = Stream.of(Violation.Kind.values())
+                .map(KnownFailuresTest::observed)
+                .filter(failure -> !failure.sensitive())
+                .map(Failure::title)
+                .toList();
+        List<Path> files = Directories.files(Counterexamples.directory().resolve("known"));
+        assertThat(files).isNotEmpty();
+        for (Path file : files) {
+            assertThat(Files.readAllLines(file).stream()
+                            .filter(line -> !line.startsWith("#"))
+                            .map(Signature::parse)
+                            .filter(known -> !known.traits().isEmpty())
+                            .map(Signature::title))
+                    .as(file.toString())
+                    .isSubsetOf(harmless);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package dev.pagetwin.checker.linux.triage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.linux.cex.KernelCex;
+import dev.pagetwin.checker.linux.search.FakeSearch;
+import dev.pagetwin.checker.linux.vm.FakeVm;
+import dev.pagetwin.spec.syscall.Program;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Calls that no rule judges, and that work only on the base. Only a disturbed program sleeps. */
+class RegressionsTest {
+    private static final Program PROGRAM = Program.parse(
+            "setup pages=2 unchecked=yes; mmap len=2; mlock; fork child=B; madvise.cold; load; store va=1; munmap");
+
+    private static Finding regression(String patched, String base, Program program) {
+        return new Regressions(JudgeTest.runner(patched), JudgeTest.runner(base), FakeSearch.FEATURES, Stop.NEVER)
+                .in(List.of(), program);
+    }
+
+    private static Judgement judgement(String patched, String base) {
+        Judge judge = JudgeTest.judge(patched, base, Stop.NEVER);
+        Finding finding = regression(patched, base, PROGRAM);
+        return finding == null ? null : judge.judge(finding, true);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            sigbus on fork, store              | spurious SIGBUS with fork, unchecked
+            wrong-data on fork, load           | other data with fork, unchecked
+            wrong-result on fork, madvise.cold | EINVAL from madvise.cold with fork, madvise.cold
+            """)
+    void isConfirmedShrunkAndWritten(String patched, String signature) {
+        Judgement judgement = judgement(patched, "");
+        Finding shrunk = judgement.finding();
+        assertThat(judgement).isInstanceOf(Judgement.New.class);
+        assertThat(shrunk.signature()).hasToString(signature);
+        assertThat(shrunk.program().calls()).hasSize(2);
+        KernelCex cex = new KernelCex("0.0", FakeVm.PAGE_SIZE, "", shrunk);
+        assertThat(KernelCex.parse("", cex.print())).isEqualTo(cex);
+        assertThat(shrunk.repeatedOn(JudgeTest.runner(patched))).isNotNull();
+        assertThat(shrunk.repeatedOn(JudgeTest.runner(""))).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            sigbus on store | sigbus on store
+            ''              | sigbus on store
+            sigbus on store | warning f on store
+            wrong-result on munmap | wrong-data on load
+            """)
+    void needsACallThatWorksOnTheBase(String patched, String base) {
+        assertThat(judgement(patched, base)).isNull();
+    }
+
+    @Test
+    void aLaterBugOfTheBaseNeitherHidesItNorIsShown() {
+        String old = "panic f on munmap";
+        Finding found = regression("sigbus on store; " + old, old, PROGRAM);
+        assertThat(found.program().toString()).contains("store").doesNotContain("munmap");
+    }
+
+    @Test
+    void oneThatIsAcceptedHidesNoOtherWithItsTitle() {
+        String patched = "sigbus on fork, store; sigbus on munlock, store";
+        Bugs bugs = new Bugs(JudgeTest.judge(patched, "", Stop.NEVER), new Bugs.Listener() {});
+        Stream.of(PROGRAM, PROGRAM, Program.parse("setup unchecked=yes; mmap; munlock; store"))
+                .forEach(program -> bugs.add(regression(patched, "", program)));
+        assertThat(bugs.all()).extracting(Bug::count).containsExactly(2, 1);
+    }
+
+    @Test
+    void isKnownIfTheBaseHasItAtAnotherTime() {
+        assertThat(judgement("sigbus on fork, store", "sigbus on sleep wait=3400, store"))
+                .isInstanceOfSatisfying(
+                        Judgement.Known.class,
+                        known -> assertThat(known.rule()).isEqualTo(Judgement.Rule.OTHER_FRAMES));
+    }
+
+    @Test
+    void isUnconfirmedIfOtherTimesDoNotShowIt() {
+        assertThat(judgement("sigbus on fork, store", "wrong-result on sleep, mlock"))
+                .isInstanceOfSatisfying(
+                        Judgement.Unconfirmed.class,
+                        doubt -> assertThat(doubt.why()).isEqualTo(Judgement.Reason.DEPENDS_ON_TIMING));
+    }
+}

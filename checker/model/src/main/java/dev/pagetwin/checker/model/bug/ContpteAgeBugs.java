@@ -1,0 +1,83 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.contpte;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.arch.contpte.ContpteTables;
+import dev.pagetwin.impl.mm.PteCodec;
+import java.util.List;
+import java.util.function.IntConsumer;
+
+/**
+ * Bugs in the young and dirty bits of contpte blocks. Reporting the bits only for the first PTE cleared in a block is
+ * not seeded, because the folio ends up in the same state.
+ */
+final class ContpteAgeBugs {
+    private ContpteAgeBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            contpte("cold-clears-dirty", "tiny-contpte-age", AGREEMENT)
+                    .from("review of " + Subjects.LAZYFREE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected boolean hasFlag(int flags, int flag) {
+                            return (flags | flag) != 0;
+                        }
+                    }),
+            contpte("cold-not-atomic", "tiny-contpte-age", AGREEMENT)
+                    .from("review of " + Subjects.LAZYFREE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected void clearFlags(int mm, int va, int flags, IntConsumer hardware) {
+                            long was = word(mm, va);
+                            hardware.accept(va);
+                            write(mm, va, cleared(was, flags));
+                        }
+                    }),
+            contpte("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
+                    .from("review of " + Subjects.LAZYFREE)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected int end(int va, int count) {
+                            return va + 1;
+                        }
+                    }),
+            contpte("convert-forgets-young", "tiny-contpte-age", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected boolean keepsYoung(int mm, int first) {
+                            return false;
+                        }
+                    }),
+            contpte("ptep-get-forgets-young", "tiny-contpte-age", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected long gathered(int mm, int va, long word) {
+                            long pte = super.gathered(mm, va, word);
+                            return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
+                        }
+                    }),
+            contpte("reference-clears-one", "tiny-contpte-age", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected void clearYoungOfBlock(int mm, int va) {
+                            write(mm, va, PteCodec.mkOld(word(mm, va)));
+                        }
+                    }),
+            contpte("reference-unfolds-one", "tiny-contpte-age", "BreakBeforeMake")
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        protected void clearYoungOfBlock(int mm, int va) {
+                            write(mm, va, PteCodec.mkOld(PteCodec.withoutCont(word(mm, va))));
+                        }
+                    }),
+            contpte("zap-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
+                    .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        public long getAndClearAll(int mm, int va, int count) {
+                            long pte = PteCodec.withoutCont(get(mm, va));
+                            clearAll(mm, va, count);
+                            return pte;
+                        }
+                    }));
+}

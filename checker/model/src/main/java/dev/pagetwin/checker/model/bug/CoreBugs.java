@@ -1,0 +1,151 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.Cow;
+import dev.pagetwin.impl.path.Fork;
+import dev.pagetwin.impl.path.FreeSwap;
+import dev.pagetwin.impl.path.Mprotect;
+import dev.pagetwin.impl.path.Readahead;
+import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.impl.path.Release;
+import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.id.Rejection;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Bugs in fork, COW, zap and reclaim: wrong counts, missing rechecks and wrong page ownership. */
+final class CoreBugs {
+    private CoreBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("fork-forgets-swap-duplicate", "tiny-fork", "SwapCountMatchesEntries")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected boolean duplicate(int slot) {
+                            return true;
+                        }
+                    }),
+            bug("fork-skips-swap-entries", "tiny-fork", "EmptyEntryReadsZero").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected void copySwap(int mm, int child, int va, long pte) {
+                    setParent(mm, va, PteCodec.swapShared(pte));
+                }
+            }),
+            bug("fork-ignores-wipeonfork", "tiny-madvise-fork", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int mm, int va) {
+                    return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
+                }
+            }),
+            bug("fork-keeps-write", "tiny-fork", "WritablePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected long wrprotect(long pte) {
+                    return pte;
+                }
+            }),
+            bug("cow-reuses-shared-page", "tiny-fork", "WritablePageHasOneOwner")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected boolean reusable(int pfn) {
+                            return true;
+                        }
+                    }),
+            visible("cow-forgets-data", "tiny-pin", "ProgramReadsItsData").in(Cow.class, k -> new Cow(k) {
+                @Override
+                protected void copyPage(int to, int from, boolean tagged) {
+                    copyTags(to, from, tagged);
+                }
+            }),
+            visible("mprotect-makes-shared-writable", "tiny-protect", "WritablePageHasOneOwner")
+                    .in(Mprotect.class, k -> new Mprotect(k) {
+                        @Override
+                        protected boolean isAlone(int pfn) {
+                            return true;
+                        }
+                    }),
+            bug("cow-map-forgets-put", "tiny-fork", "RefcountMatchesReferences").in(Cow.class, k -> new Cow(k) {
+                @Override
+                protected void replace(int mm, int va, long pte, int from, int to) {
+                    super.replace(mm, va, pte, from, to);
+                    k.frames.get(from);
+                }
+            }),
+            bug("cow-map-forgets-pte-same", "tiny-fork", "SwapCountMatchesEntries")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected boolean unchanged(long pte, int from) {
+                            return true;
+                        }
+                    }),
+            bug("cow-map-puts-original-twice", "tiny-fork", "MappedPageIsAllocated")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected void replace(int mm, int va, long pte, int from, int to) {
+                            super.replace(mm, va, pte, from, to);
+                            k.release.put(from);
+                        }
+                    }),
+            bug("zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings").in(Zap.class, k -> new Zap(k) {
+                @Override
+                protected void removeRmap(int pfn) {}
+            }),
+            bug("zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced").in(Zap.class, k -> new Zap(k) {
+                @Override
+                protected void swapFree(int slot) {}
+            }),
+            bug("swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse").in(Release.class, k -> new Release(k) {
+                @Override
+                public void swapFree(int slot) {
+                    super.swapFree(slot);
+                    if (k.swap.count(slot) == 0 && k.swap.hasCache(slot)) {
+                        freeSwapSlot(slot);
+                    }
+                }
+            }),
+            bug("free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
+                    .in(FreeSwap.class, k -> new FreeSwap(k) {
+                        @Override
+                        protected boolean hasUsers(int slot) {
+                            if (k.swap.count(slot) > 0) {
+                                k.swap.setFree(slot);
+                            }
+                            return false;
+                        }
+                    }),
+            bug("readahead-ignores-cache", "tiny-sync", "SlotHasOnePage").in(Readahead.class, k -> new Readahead(k) {
+                @Override
+                protected @Nullable Rejection unreadable(int slot) {
+                    Rejection no = super.unreadable(slot);
+                    return no == Rejection.CACHED ? null : no;
+                }
+            }),
+            bug("drop-ignores-references", "tiny-sync", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean held(int pfn, boolean busy) {
+                    return false;
+                }
+            }),
+            bug("drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean needsWriteback(int pfn) {
+                    return false;
+                }
+            }),
+            bug("unmap-loses-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected void keepDirty(long pte, int pfn) {}
+            }),
+            bug("end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected void written(int pfn) {
+                    super.written(pfn);
+                    k.frames.setDirty(pfn, false);
+                }
+            }));
+}

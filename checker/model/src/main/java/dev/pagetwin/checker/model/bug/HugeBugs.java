@@ -1,0 +1,96 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.Pmd;
+import java.util.List;
+
+/** Bugs in PMD-mapped THPs. */
+final class HugeBugs {
+    private HugeBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("pmd-split-keeps-head-tags-only", "tiny-pmd", "ExposedTagsAreValid")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected long pteAfterSplit(long pte, int distance) {
+                            if (distance > 0 && PteCodec.isPresent(pte)) {
+                                k.frames.clearTagFlags(PteCodec.pfn(pte));
+                            }
+                            return pte;
+                        }
+                    }),
+            bug("pmd-split-forgets-references", "tiny-pmd", "RefcountMatchesReferences")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected void getMappings(int pfn, int more) {}
+                    }),
+            bug("pmd-fault-tags-head-only", "tiny-pmd", "ExposedTagsAreValid").in(Pmd.class, k -> new Pmd(k) {
+                @Override
+                protected void syncTags(int mm, int va, long pte, int distance) {
+                    if (distance == 0) {
+                        super.syncTags(mm, va, pte, distance);
+                    }
+                }
+            }),
+            bug("pmd-protect-forgets-tags", "tiny-pmd", "ExposedTagsAreValid")
+                    .from("synthetic, based on commit adfb6609c680")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        public void change(int mm, int va, long pte) {
+                            int pages = k.mms.pages(mm, va);
+                            for (int i = 0; i < pages; i++) {
+                                long one = PteCodec.present(
+                                        PteCodec.pfn(pte) + i,
+                                        PteCodec.prot(pte),
+                                        PteCodec.isTagged(pte),
+                                        PteCodec.isDirty(pte));
+                                k.mms.setPte(mm, va + i, one);
+                            }
+                        }
+                    }),
+            bug("pmd-part-unmapped-unsplit", "tiny-pmd", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+                @Override
+                public void splitAcross(int mm, int first, int last) {}
+            }),
+            bug("pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected void zapMigration(int pfn) {
+                            for (int i = 0; i < k.frames.pages(pfn); i++) {
+                                k.frames.removeRmap(pfn + i);
+                            }
+                        }
+                    }),
+            bug("pmd-fork-keeps-exclusive", "tiny-pmd-fork", "ExclusivePageHasOneOwner")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected void clearExclusive(int pfn, int pages) {}
+                    }),
+            bug("pmd-split-writable-migration-entry", "tiny-pmd-fork", "WritablePageHasOneOwner")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        protected long pteAfterSplit(long pte, int distance) {
+                            return PteCodec.isMigration(pte)
+                                    ? PteCodec.migration(
+                                            PteCodec.migrationPfn(pte),
+                                            PteCodec.MIGRATION_WRITE,
+                                            PteCodec.migrationDirty(pte))
+                                    : pte;
+                        }
+                    }),
+            bug("pmd-move-leaves-old", "tiny-pmd-mremap", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
+                @Override
+                protected void clearOld(int mm, int from) {}
+            }),
+            visible("pmd-protect-loses-dirty", "tiny-pmd-free", "EmptyEntryReadsZero")
+                    .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
+                    .in(Pmd.class, k -> new Pmd(k) {
+                        @Override
+                        public void change(int mm, int va, long pte) {
+                            super.change(mm, va, PteCodec.clean(pte));
+                        }
+                    }));
+}

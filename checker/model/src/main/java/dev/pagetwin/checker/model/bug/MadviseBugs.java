@@ -1,0 +1,76 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.path.LazyFree;
+import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.impl.path.SoftOffline;
+import dev.pagetwin.impl.path.Stg;
+import dev.pagetwin.impl.path.Willneed;
+import dev.pagetwin.spec.id.Rejection;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Bugs in {@code MADV_FREE}, {@code MADV_WILLNEED}, {@code MADV_SOFT_OFFLINE} and mlock. */
+final class MadviseBugs {
+    private MadviseBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            visible("stg-after-free-is-lost", "tiny-free", "EmptyEntryReadsZero")
+                    .in(Stg.class, k -> new Stg(k) {
+                        @Override
+                        protected void dirty(int mm, int va) {}
+                    }),
+            bug("discard-ignores-dirty", "tiny-free", "EmptyEntryReadsZero").in(LazyFree.class, k -> new LazyFree(k) {
+                @Override
+                protected boolean written(int pfn) {
+                    return false;
+                }
+            }),
+            bug("discard-ignores-references", "tiny-free", AGREEMENT).in(LazyFree.class, k -> new LazyFree(k) {
+                @Override
+                protected boolean held(int pfn, boolean busy) {
+                    return false;
+                }
+            }),
+            bug("madv-free-leaks-slot", "tiny-free", "SwapCountMatchesEntries")
+                    .in(LazyFree.class, k -> new LazyFree(k) {
+                        @Override
+                        protected void freeSwapAndCache(int slot) {}
+                    }),
+            bug("madv-free-ignores-other-mappers", "tiny-free", "OnlyLazyFreeIsDiscardable")
+                    .from("derived from madvise_free_pte_range; reproduces on Linux 6.1 and 6.12")
+                    .in(LazyFree.class, k -> new LazyFree(k) {
+                        @Override
+                        protected boolean mappedOnce(int pfn) {
+                            boolean needsLock = k.frames.cached(pfn) || k.frames.dirty(pfn);
+                            return !needsLock || super.mappedOnce(pfn);
+                        }
+                    }),
+            bug("willneed-frees-saved-tags", "tiny-willneed", "NoLostTags").in(Willneed.class, k -> new Willneed(k) {
+                @Override
+                protected void read(int slot, int pfn) {
+                    super.read(slot, pfn);
+                    k.arch.swapInvalidatePage(slot);
+                }
+            }),
+            bug("offline-frees-page", "tiny-offline", AGREEMENT).in(SoftOffline.class, k -> new SoftOffline(k) {
+                @Override
+                protected void takeOffBuddy(int pfn) {}
+            }),
+            bug("offline-forgets-migration-entries", "tiny-offline", "MigrationEntryPageIsLocked")
+                    .in(SoftOffline.class, k -> new SoftOffline(k) {
+                        @Override
+                        protected boolean hasMigrationEntries(int pfn) {
+                            return false;
+                        }
+                    }),
+            bug("unmap-ignores-mlock", "tiny-mlock", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected @Nullable Rejection notLocked(int mm, int va) {
+                    return null;
+                }
+            }));
+}

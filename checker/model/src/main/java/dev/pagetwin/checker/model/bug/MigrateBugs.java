@@ -1,0 +1,109 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.path.Cow;
+import dev.pagetwin.impl.path.Fork;
+import dev.pagetwin.impl.path.Migrate;
+import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.id.Prot;
+import java.util.List;
+
+/**
+ * Page migration bugs. A retried copy that skips the tags is not seeded: the page stays unmapped between attempts, so
+ * its tags cannot change in the model.
+ */
+final class MigrateBugs {
+    private MigrateBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            visible("migrate-forgets-tags", "tiny-migrate", "ProgramReadsItsTags")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void copyTags(int to, int from) {}
+                    }),
+            bug("migrate-sets-flag-early", "tiny-migrate", "FlagAfterTags")
+                    .from("the ordering bug described in commit e059853d14ca")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void copyTags(int to, int from) {
+                            if (k.frames.tagged(from)) {
+                                k.frames.setTagged(to);
+                            }
+                            super.copyTags(to, from);
+                        }
+                    }),
+            bug("remap-ignores-prot-mte", "tiny-migrate", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected boolean tagged(int pfn, byte vma) {
+                    return k.frames.tagged(pfn);
+                }
+            }),
+            bug("remap-forgets-write-protect", "tiny-remap", "WritablePageHasOneOwner")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected Prot maxProt(long entry) {
+                            return Prot.RW;
+                        }
+                    }),
+            bug("fork-keeps-migration-write", "tiny-remap", "WritablePageHasOneOwner")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected void copyMigration(int mm, int child, int va, long pte) {
+                            k.mms.setPte(child, va, pte);
+                        }
+                    }),
+            bug("reuse-ignores-isolation", "tiny-remap", "WritablePageHasOneOwner")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected boolean reusable(int pfn) {
+                            boolean isolated = k.frames.locked(pfn) && k.frames.refcount(pfn) == 2;
+                            return isolated || super.reusable(pfn);
+                        }
+                    }),
+            bug("undo-leaks-destination", "tiny-migrate", "DestinationHasOneSource")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void putDestination(int to) {}
+                    }),
+            bug("finish-forgets-migration-entries", "tiny-migrate", "MigrationEntryPageIsLocked")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean hasMigrationEntries(int pfn) {
+                            return false;
+                        }
+                    }),
+            bug("move-forgets-slot", "tiny-migrate", AGREEMENT)
+                    .from("synthetic, based on \"migrate high-order folios in swap cache correctly\"")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void moveSlot(int to, int from, int slot) {}
+                    }),
+            bug("move-ignores-references", "tiny-migrate", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected boolean held(int pfn, boolean busy) {
+                    return busy;
+                }
+            }),
+            bug("move-loses-dirty", "tiny-migrate", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected void moveDirty(int to, int from) {}
+            }),
+            bug("migrate-unmap-loses-dirty", "tiny-migrate", AGREEMENT).in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected void keepDirty(long pte, int pfn) {}
+            }),
+            bug("migrate-unmap-forgets-put", "tiny-migrate", "RefcountMatchesReferences")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void putMapping(int pfn) {}
+                    }),
+            bug("zap-puts-migrating-page", "tiny-migrate", AGREEMENT).in(Zap.class, k -> new Zap(k) {
+                @Override
+                protected void zapMigration(int pfn) {
+                    k.release.put(pfn);
+                }
+            }));
+}

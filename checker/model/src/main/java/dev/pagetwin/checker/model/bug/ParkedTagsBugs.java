@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.storage;
+
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
+import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.spec.id.PfnNo;
+import java.util.List;
+
+/** Bugs in saving tags by PFN for a page that has no tag storage yet. */
+final class ParkedTagsBugs {
+    private ParkedTagsBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            storage("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
+                    .from("discussion of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, WritesThrough::new),
+            storage("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, WritesThrough::new),
+            storage("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
+                    .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void unpark(@PfnNo int pfn) {}
+                    }),
+            storage("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
+                    .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void setReserved(@PfnNo int head, int pages) {
+                            for (int i = head; i < head + pages; i++) {
+                                unpark(Ids.pfn(i));
+                            }
+                            super.setReserved(head, pages);
+                        }
+                    }),
+            storage("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
+                    .from("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        public void park(@PfnNo int pfn, byte[] packed) {}
+                    }),
+            storage("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
+                    .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        public void park(@PfnNo int pfn, byte[] packed) {
+                            mightSleep();
+                            super.park(pfn, packed);
+                        }
+                    }),
+            storage("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void forget(@PfnNo int pfn) {}
+                    }));
+
+    /** Writes the tags of a page even if its tag storage is not reserved. */
+    private static final class WritesThrough extends TagStorage {
+        WritesThrough(Core k) {
+            super(k.geometry, k.tuning.claim(), k.frames);
+        }
+
+        @Override
+        public void park(@PfnNo int pfn, byte[] packed) {
+            frames.tryTagLock(pfn);
+            frames.writeTags(pfn, packed);
+            frames.setTagged(pfn);
+        }
+    }
+}

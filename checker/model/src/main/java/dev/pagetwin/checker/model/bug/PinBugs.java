@@ -1,0 +1,88 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.path.Cow;
+import dev.pagetwin.impl.path.Fork;
+import dev.pagetwin.impl.path.ForkCopy;
+import dev.pagetwin.impl.path.Migrate;
+import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.impl.path.SwapIn;
+import java.util.List;
+
+/** Bugs in {@code PageAnonExclusive} and pinned pages. */
+final class PinBugs {
+    private PinBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("fork-shares-pinned-page", "tiny-pin", "PinnedPageIsExclusive").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int pfn) {
+                    return false;
+                }
+            }),
+            bug("fork-keeps-exclusive", "tiny-fork", "ExclusivePageHasOneOwner").in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected void clearExclusive(int pfn) {}
+            }),
+            bug("fork-keeps-exclusive-swap-entry", "tiny-fork", "ExclusivePageHasOneOwner")
+                    .in(Fork.class, k -> new Fork(k) {
+                        @Override
+                        protected void setParent(int mm, int va, long shared) {}
+                    }),
+            visible("fork-copy-forgets-tags", "tiny-unshare", "ProgramReadsItsTags")
+                    .in(ForkCopy.class, k -> new ForkCopy(k) {
+                        @Override
+                        protected void copyTags(int to, int from, boolean tagged) {}
+                    }),
+            bug("unmap-ignores-pins", "tiny-pin", "PinnedPageStays").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean tryShare(int pfn) {
+                    k.frames.setAnonExclusive(pfn, false);
+                    return true;
+                }
+            }),
+            bug("failed-unmap-leaks-swap-count", "tiny-pin", "SwapCountMatchesEntries")
+                    .in(Reclaim.class, k -> new Reclaim(k) {
+                        @Override
+                        protected void undoSwapDuplicateForPin(int slot) {}
+                    }),
+            bug("swap-in-claims-shared-page", "tiny-fork", "ExclusivePageHasOneOwner")
+                    .in(SwapIn.class, k -> new SwapIn(k) {
+                        @Override
+                        protected boolean exclusive(long entry, boolean bypass) {
+                            return true;
+                        }
+                    }),
+            bug("remap-forgets-exclusive", "tiny-migrate", "WritableMeansExclusive")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean exclusive(long entry) {
+                            return false;
+                        }
+                    }),
+            bug("remap-claims-shared-page", "tiny-remap", "ExclusivePageHasOneOwner")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected boolean exclusive(long entry) {
+                            return true;
+                        }
+                    }),
+            bug("migrate-ignores-pins", "tiny-pin-migrate", "PinnedPageStays").in(Migrate.class, k -> new Migrate(k) {
+                @Override
+                protected boolean tryShare(int pfn) {
+                    k.frames.setAnonExclusive(pfn, false);
+                    return true;
+                }
+            }),
+            bug("write-fault-counts-pins-as-owners", "tiny-unshare", AGREEMENT)
+                    .from("synthetic, based on the refcount-only reuse check before Linux 5.19")
+                    .in(Cow.class, k -> new Cow(k) {
+                        @Override
+                        protected boolean exclusive(int pfn) {
+                            return super.exclusive(pfn) && k.frames.pincount(pfn) == 0;
+                        }
+                    }));
+}

@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.model.bug;
+
+import dev.pagetwin.checker.model.design.ContpteDesign;
+import dev.pagetwin.checker.model.design.Reference;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.path.Core;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * An entry of the bug catalogue that lacks only its buggy code, which one of the {@code in} methods supplies. The
+ * components are those of {@link SeededBug}.
+ */
+record Row(String id, String category, String preset, Compare compare, String property, String origin) {
+    private static final String SYNTHETIC = "synthetic";
+
+    /** An MTE bug detected by comparing states. */
+    static Row bug(String id, String preset, String property) {
+        return new Row(id, "mte", preset, Compare.STATE, property, SYNTHETIC);
+    }
+
+    /** An MTE bug detected by comparing operation results only. */
+    static Row visible(String id, String preset, String property) {
+        return new Row(id, "mte", preset, Compare.RESULTS, property, SYNTHETIC);
+    }
+
+    /** A dynamic tag storage bug. */
+    static Row storage(String id, String preset, String property) {
+        return new Row(id, "tagstorage", preset, Compare.STATE, property, SYNTHETIC);
+    }
+
+    /** A contpte bug. */
+    static Row contpte(String id, String preset, String property) {
+        return new Row(id, "contpte", preset, Compare.STATE, property, SYNTHETIC);
+    }
+
+    /** A SPARC ADI bug. */
+    static Row adi(String id, String preset, String property) {
+        return new Row(id, "adi", preset, Compare.STATE, property, SYNTHETIC);
+    }
+
+    /** Gives the origin of a bug that is not merely synthetic. */
+    Row from(String source) {
+        return new Row(id, category, preset, compare, property, source);
+    }
+
+    /** The bug is in this design. */
+    SeededBug in(Design design) {
+        return new SeededBug(id, category, preset, compare, property, origin, design);
+    }
+
+    /** The bug replaces one component of the reference implementation. */
+    <P extends Object> SeededBug in(Class<P> part, Function<Core, ? extends P> buggy) {
+        return in(Reference.MTE.with(part, buggy));
+    }
+
+    /** The bug replaces the architecture hooks of the reference implementation. */
+    SeededBug inHooks(Supplier<ArchHooks> hooks) {
+        return in(hooks(hooks));
+    }
+
+    /** The bug replaces the page tables of the contpte design. */
+    SeededBug inTables(Function<Core, PageTables> buggy) {
+        return in(ContpteDesign.MERGED.with(PageTables.class, buggy));
+    }
+
+    /** The reference implementation with other architecture hooks. */
+    static Reference hooks(Supplier<ArchHooks> hooks) {
+        return new Reference("mte", profile -> hooks.get(), Reference.MTE.paths());
+    }
+}

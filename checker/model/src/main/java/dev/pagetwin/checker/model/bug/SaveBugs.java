@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.path.FlushSlot;
+import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.impl.path.Release;
+import dev.pagetwin.impl.path.Swapoff;
+import java.util.List;
+
+/** Bugs in saving tags at swap-out and freeing them with the swap slot. */
+final class SaveBugs {
+    private SaveBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("failed-save-reports-success", "tiny-sync", AGREEMENT)
+                    .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected boolean saveFailed(int pfn, int slot) {
+                            return true;
+                        }
+                    }),
+            bug("save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
+                @Override
+                protected boolean store(int slot, byte[] tags) {
+                    return true;
+                }
+            }),
+            bug("failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
+                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected boolean saveFailed(int pfn, int slot) {
+                            erase(slot - 1);
+                            return false;
+                        }
+                    }),
+            bug("failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
+                    .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected boolean saveFailed(int pfn, int slot) {
+                            store(
+                                    (slot + 1) % env().geometry().slots(),
+                                    new byte[env().geometry().tagBytes()]);
+                            return false;
+                        }
+                    }),
+            bug("save-keeps-old-tags", "tiny-sync", "NoLostTags")
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected boolean store(int slot, byte[] tags) {
+                            return savedTags(slot) != null || super.store(slot, tags);
+                        }
+                    }),
+            bug("save-fails-on-old-tags", "tiny-sync", AGREEMENT)
+                    .from("synthetic, from the review of " + Subjects.MTE_SWAP)
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected boolean store(int slot, byte[] tags) {
+                            boolean old = savedTags(slot) != null;
+                            return super.store(slot, tags) && !old;
+                        }
+                    }),
+            bug("save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected boolean prepareToSwap(int pfn, int slot) {
+                    return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
+                }
+            }),
+            bug("failed-store-keeps-older-content", "tiny-sync", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected void store(int slot, int data) {
+                    if (k.swap.data(slot) == 0) {
+                        super.store(slot, data);
+                    }
+                }
+            }),
+            bug("flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
+                    .in(FlushSlot.class, k -> new FlushSlot(k) {
+                        @Override
+                        protected void free(int slot) {
+                            k.swap.setFree(slot);
+                        }
+                    }),
+            bug("swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
+                    .in(Release.class, k -> new Release(k) {
+                        @Override
+                        protected void invalidate(int slot) {}
+                    }),
+            bug("swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage").in(Swapoff.class, k -> new Swapoff(k) {
+                @Override
+                protected void drain() {
+                    for (int slot = 0; slot < k.geometry.slots(); slot++) {
+                        if (k.swap.inSlotCache(slot)) {
+                            k.swap.setFree(slot);
+                        }
+                    }
+                }
+
+                @Override
+                protected void invalidateArea(int device) {}
+            }));
+}

@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.model.bug;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The catalogue of seeded bugs. */
+public final class SeededBugs {
+    /** All seeded bugs, sorted by id. */
+    public static final List<SeededBug> ALL = Stream.of(
+                    RestoreBugs.ALL,
+                    SaveBugs.ALL,
+                    StoreBugs.ALL,
+                    TagBugs.ALL,
+                    CoreBugs.ALL,
+                    MremapBugs.ALL,
+                    MigrateBugs.ALL,
+                    PinBugs.ALL,
+                    LargeBugs.ALL,
+                    HugeBugs.ALL,
+                    ShmemBugs.ALL,
+                    ZeroPageBugs.ALL,
+                    MadviseBugs.ALL,
+                    KsmBugs.ALL,
+                    SwapDeviceBugs.ALL,
+                    ContpteBugs.ALL,
+                    ContpteAgeBugs.ALL,
+                    BlockBugs.ALL,
+                    StorageBugs.ALL,
+                    ParkedTagsBugs.ALL,
+                    SeriesBugs.ALL)
+            .flatMap(List::stream)
+            .sorted(Comparator.comparing(SeededBug::id))
+            .toList();
+
+    private SeededBugs() {}
+
+    /** The bug with this id, or null. */
+    public static @Nullable SeededBug named(String id) {
+        return ALL.stream().filter(bug -> bug.id().equals(id)).findFirst().orElse(null);
+    }
+}

@@ -1,0 +1,104 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.Fork;
+import dev.pagetwin.impl.path.MadviseFork;
+import dev.pagetwin.impl.path.Migrate;
+import dev.pagetwin.impl.path.Pageout;
+import dev.pagetwin.impl.path.Punch;
+import dev.pagetwin.impl.path.Shmem;
+import dev.pagetwin.spec.id.Rejection;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Shmem bugs that leave the page cache, swap cache and page tables inconsistent. */
+final class ShmemBugs {
+    private ShmemBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("shmem-forgets-restore", "tiny-shmem-two", "NoLostTags")
+                    .from("prevented by commit 8a84802e2a2b")
+                    .in(Shmem.class, k -> new Shmem(k) {
+                        @Override
+                        protected void restore(int off, int slot, int pfn) {}
+                    }),
+            bug("shmem-restores-after-free", "tiny-shmem-two", "NoLostTags")
+                    .from("synthetic, based on " + Subjects.RESTORE_FIX)
+                    .in(Shmem.class, k -> new Shmem(k) {
+                        @Override
+                        protected void moveIn(int off, int slot, int pfn) {
+                            addToPageCache(off, pfn);
+                            k.release.swapFree(slot);
+                            k.release.freeSwap(pfn);
+                            restore(off, slot, pfn);
+                        }
+                    }),
+            bug("shmem-unuse-forgets-restore", "tiny-shmem", "NoLostTags").in(Shmem.class, k -> new Shmem(k) {
+                @Override
+                protected void unuseEntry(int off, int slot, int pfn) {
+                    addToPageCache(off, pfn);
+                    k.release.swapFree(slot);
+                    k.release.freeSwap(pfn);
+                }
+            }),
+            bug("shmem-swap-in-ignores-punch", "tiny-shmem", AGREEMENT).in(Shmem.class, k -> new Shmem(k) {
+                @Override
+                protected boolean unchanged(int off, int slot, int pfn) {
+                    return k.frames.slot(pfn) == slot;
+                }
+            }),
+            bug("punch-forgets-slot", "tiny-shmem", "SlotInUseIsReferenced").in(Punch.class, k -> new Punch(k) {
+                @Override
+                protected void freeSwap(int off, int slot) {}
+            }),
+            bug("punch-forgets-mappings", "tiny-shmem", "SharedPteMapsFilePage").in(Punch.class, k -> new Punch(k) {
+                @Override
+                protected void unmapMapping(int pfn) {}
+            }),
+            bug("wipeonfork-accepts-shared-vma", "tiny-shmem-madvise-fork", "WipeOnForkVmaIsPrivate")
+                    .in(MadviseFork.class, k -> new MadviseFork(k) {
+                        @Override
+                        protected boolean canWipe(int mm, int va) {
+                            return true;
+                        }
+                    }),
+            bug("writepage-keeps-reference", "tiny-shmem", "RefcountMatchesReferences")
+                    .in(Pageout.class, k -> new Pageout(k) {
+                        @Override
+                        protected void putPageCache(int pfn) {}
+                    }),
+            bug("writepage-takes-used-slot", "tiny-shmem-mremap", "ShmemSlotHasOneUser")
+                    .in(Pageout.class, k -> new Pageout(k) {
+                        @Override
+                        protected @Nullable Rejection canAllocSlot(int slot) {
+                            Rejection no = super.canAllocSlot(slot);
+                            return no == Rejection.SLOT_IN_USE ? null : no;
+                        }
+                    }),
+            bug("shmem-fork-copies-ptes", "tiny-shmem-two", AGREEMENT).in(Fork.class, k -> new Fork(k) {
+                @Override
+                protected boolean needsCopy(int mm, int va) {
+                    return true;
+                }
+            }),
+            bug("migrate-forgets-file", "tiny-shmem-migrate", "SharedPteMapsFilePage")
+                    .from("synthetic, based on \"fix shmem xarray update during migration\"")
+                    .in(Migrate.class, k -> new Migrate(k) {
+                        @Override
+                        protected void moveInFile(int to, int from) {}
+                    }),
+            bug("shmem-untagged-mapper-hides-tags", "tiny-shmem-two", "ExposedTagsAreValid")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void setPte(int mm, int va, long newPte) {
+                            super.setPte(mm, va, newPte);
+                            if (!PteCodec.isTagged(newPte)) {
+                                env().clearTagFlags(PteCodec.pfn(newPte));
+                            }
+                        }
+                    }));
+}

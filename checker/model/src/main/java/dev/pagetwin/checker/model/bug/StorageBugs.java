@@ -1,0 +1,200 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.storage;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.arch.contpte.ContpteTables;
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.Mapping;
+import dev.pagetwin.impl.path.Mprotect;
+import dev.pagetwin.impl.path.PageAlloc;
+import dev.pagetwin.impl.path.Pin;
+import dev.pagetwin.impl.path.Ptrace;
+import dev.pagetwin.impl.path.Storage;
+import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.id.VpnNo;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Bugs in reserving and releasing dynamic tag storage. */
+final class StorageBugs {
+    private StorageBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            storage("tagstorage-free-if-tagged", "tiny-storage", "TagBlockCountMatchesUsers")
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected boolean releases(@PfnNo int head, int pages) {
+                            return frames.tagged(head);
+                        }
+                    }),
+            storage("tagstorage-failure-is-success", "tiny-storage", "TagBlockHoldsTagsOrData")
+                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        public void tryReserve(@PfnNo int head) {
+                            super.tryReserve(head);
+                            setReserved(head, frames.pages(head));
+                        }
+                    }),
+            storage("tagstorage-signal-is-success", "tiny-storage-protect", AGREEMENT)
+                    .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected void abort(@PfnNo int pfn, int why) {
+                            super.abort(pfn, why);
+                            if (why == SIGNAL) {
+                                k.frames.setReserved(pfn, true);
+                            }
+                        }
+                    }),
+            storage("tagstorage-failed-claim-keeps-blocks", "tiny-storage-protect", AGREEMENT)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected void abort(@PfnNo int pfn, int why) {}
+                    }),
+            storage("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
+                    .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected boolean shouldRetry(int tries) {
+                            return true;
+                        }
+                    }),
+            storage("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
+                    .from("discussion of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected boolean holds(@PfnNo int pfn) {
+                            return false;
+                        }
+                    }),
+            storage("tagstorage-tags-storage", "tiny-storage-protect", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected boolean hasRoom(@PfnNo int pfn) {
+                            return super.hasRoom(pfn) || k.storage.isStorage(pfn);
+                        }
+                    }),
+            storage("tagstorage-maps-unreserved", "tiny-storage-protect", AGREEMENT)
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected boolean hasRoom(@PfnNo int pfn) {
+                            return true;
+                        }
+                    }),
+            storage("tagstorage-pte-not-prot-none", "tiny-storage-ptrace", "AccessibleTagsHaveStorage")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(Mapping.class, k -> new Mapping(k) {
+                        @Override
+                        protected long waiting(long pte) {
+                            return pte;
+                        }
+                    }),
+            storage("tagstorage-prot-none-loses-attribute", "tiny-storage-ptrace", "PteWithoutStorageIsProtNone")
+                    .in(Mapping.class, k -> new Mapping(k) {
+                        @Override
+                        protected long waiting(long pte) {
+                            return PteCodec.waiting(PteCodec.present(
+                                    PteCodec.pfn(pte), PteCodec.prot(pte), false, PteCodec.isDirty(pte)));
+                        }
+                    }),
+            storage("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
+                    .in(Mprotect.class, k -> new Mprotect(k) {
+                        @Override
+                        protected byte changed(byte vma, Prot prot, boolean mte) {
+                            return VmaFlags.changed(vma, prot, mte);
+                        }
+                    }),
+            storage("tagstorage-storage-counts-as-reserved", "tiny-storage", "StorageIsNotTagged")
+                    .in(PageAlloc.class, k -> new PageAlloc(k) {
+                        @Override
+                        protected void prepNewPage(@PfnNo int pfn, boolean zero, boolean zeroTags) {
+                            super.prepNewPage(pfn, zero, zeroTags);
+                            if (k.storage.isStorage(pfn)) {
+                                k.frames.setReserved(pfn, true);
+                            }
+                        }
+                    }),
+            storage("tagstorage-two-claims", "tiny-storage-two", "TagReservationsAreSerialised")
+                    .in(Storage.class, k -> new Storage(k) {
+                        @Override
+                        protected boolean claimedByAnother() {
+                            return false;
+                        }
+                    }),
+            storage("tagstorage-poke-unreserved", "tiny-storage-ptrace", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Ptrace.class, k -> new Ptrace(k) {
+                        @Override
+                        protected boolean followsWrite(long pte) {
+                            return PteCodec.isWaiting(pte) || super.followsWrite(pte);
+                        }
+                    }),
+            storage("tagstorage-peek-unreserved", "tiny-storage-ptrace", AGREEMENT)
+                    .from("RFC v2 of " + Subjects.TAG_STORAGE)
+                    .in(Ptrace.class, k -> new Ptrace(k) {
+                        @Override
+                        protected @Nullable Rejection hasRoom(long pte) {
+                            return null;
+                        }
+                    }),
+            storage("tagstorage-takes-tagged", "tiny-storage", AGREEMENT)
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(PageAlloc.class, k -> new PageAlloc(k) {
+                        @Override
+                        public boolean allowsTaggedAlloc(@PfnNo int frame) {
+                            return true;
+                        }
+                    }),
+            storage("tagstorage-data-under-claim", "tiny-storage-two", AGREEMENT)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        public boolean unavailableForData(@PfnNo int frame, boolean anyTaggedVma) {
+                            return isStorage(frame) && users(around(frame)) > 0;
+                        }
+                    }),
+            storage("tagstorage-claims-data", "tiny-storage", AGREEMENT)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        public boolean empty(@PfnNo int block) {
+                            return true;
+                        }
+                    }),
+            storage("tagstorage-longterm-pin", "tiny-storage-pinned", AGREEMENT).in(Pin.class, k -> new Pin(k) {
+                @Override
+                protected boolean refusesLongTerm(@PfnNo int pfn) {
+                    return false;
+                }
+            }),
+            storage("tagstorage-dirty-data-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void invalidateData(@PfnNo int block) {}
+                    }),
+            storage("tagstorage-dirty-tag-lines", "tiny-storage", "CachesAreCleanAtChangeOfUse")
+                    .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
+                    .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
+                        @Override
+                        protected void invalidateTags(@PfnNo int pfn) {}
+                    }),
+            storage("tagstorage-prot-none-keeps-cont", "tiny-storage-contpte", "ContpteBlockIsWhole")
+                    .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
+                        @Override
+                        public void set(int mm, @VpnNo int va, long pte) {
+                            if (PteCodec.isWaiting(pte)) {
+                                write(mm, va, pte);
+                            } else {
+                                super.set(mm, va, pte);
+                            }
+                        }
+                    }));
+}

@@ -1,0 +1,118 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.Cow;
+import dev.pagetwin.impl.path.Mapping;
+import dev.pagetwin.impl.path.Mprotect;
+import dev.pagetwin.impl.path.Ptrace;
+import dev.pagetwin.spec.id.Prot;
+import java.util.List;
+
+/** Bugs in initialising, copying and freeing the tags of resident pages, and in access to them through ptrace. */
+final class TagBugs {
+    private TagBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            bug("mprotect-only-sets-flag", "tiny-protect", "ClearingPrecedesFlag")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void clearTags(int pfn) {
+                            env().setTagged(pfn);
+                        }
+                    }),
+            bug("allocator-flags-every-page", "tiny-reuse", "NoStaleTags").inHooks(() -> new MteSwapTags() {
+                @Override
+                public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                    super.prepNewPage(pfn, zero, zeroTags);
+                    env().setTagged(pfn);
+                }
+            }),
+            bug("tag-init-does-not-zero", "tiny-reuse", "FlagAfterTags")
+                    .from("synthetic, based on commit c4c597f1b367")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void clearTags(int pfn) {
+                            env().tryTagLock(pfn);
+                        }
+                    }),
+            bug("set-pte-forgets-tags", "tiny-protect", "ExposedTagsAreValid")
+                    .from("synthetic, based on commit adfb6609c680")
+                    .in(Mapping.class, k -> new Mapping(k) {
+                        @Override
+                        protected void syncTags(int mm, int va, long pte) {}
+                    }),
+            bug("tag-lock-ignored", "tiny-protect", "TagLockHasOneHolder")
+                    .from("fixed in Linux 6.2 by commit d77e59a8fccd")
+                    .in(Row.hooks(Wipe::new).with(Mapping.class, k -> new Mapping(k) {
+                        @Override
+                        public boolean waitsForTags(long pte) {
+                            return false;
+                        }
+                    })),
+            visible("cow-forgets-tags", "tiny-fork", "ProgramReadsItsTags").in(Cow.class, k -> new Cow(k) {
+                @Override
+                protected void copyTags(int to, int from, boolean tagged) {}
+            }),
+            bug("copy-sets-flag-early", "tiny-fork", "FlagAfterTags")
+                    .from("the ordering bug described in commit e059853d14ca")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        protected void copyTags(int to, int from) {
+                            env().setTagged(to);
+                            env().copyTags(to, from);
+                        }
+                    }),
+            bug("copy-flags-untagged-page", "tiny-protect", "FlagAfterTags")
+                    .from("synthetic, based on commit a8e5e5146ad0")
+                    .inHooks(() -> new MteSwapTags() {
+                        @Override
+                        public void copyHighpage(int to, int from) {
+                            super.copyHighpage(to, from);
+                            env().setTagged(to);
+                        }
+                    }),
+            bug("new-page-keeps-tags", "tiny-reuse", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
+                @Override
+                public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
+                    if (zeroTags) {
+                        env().setTagged(pfn);
+                    }
+                }
+            }),
+            bug("free-keeps-flag", "tiny-reuse", "FreePageHasNoState").inHooks(() -> new MteSwapTags() {
+                @Override
+                public void freePagesPrepare(int pfn) {}
+            }),
+            bug("mprotect-drops-mte", "small-mix", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
+                @Override
+                protected byte changed(byte vma, Prot prot, boolean mte) {
+                    return VmaFlags.of(prot, mte);
+                }
+            }),
+            bug("poke-forgets-dirty", "tiny-ptrace", "OnlyLazyFreeIsDiscardable")
+                    .in(Ptrace.class, k -> new Ptrace(k) {
+                        @Override
+                        protected void markDirty(int pfn) {}
+                    }),
+            bug("poke-writes-read-only-page", "tiny-ptrace", AGREEMENT).in(Ptrace.class, k -> new Ptrace(k) {
+                @Override
+                protected boolean followsWrite(long pte) {
+                    return PteCodec.isPresent(pte) && PteCodec.prot(pte).readable();
+                }
+            }));
+
+    /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
+    private static final class Wipe extends MteSwapTags {
+        @Override
+        public void clearTags(int pfn) {
+            env().tryTagLock(pfn);
+            env().zeroTags(pfn);
+        }
+    }
+}

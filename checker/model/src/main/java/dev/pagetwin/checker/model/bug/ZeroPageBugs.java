@@ -1,0 +1,52 @@
+package dev.pagetwin.checker.model.bug;
+
+import static dev.pagetwin.checker.model.bug.Row.bug;
+import static dev.pagetwin.checker.model.bug.Row.visible;
+import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
+
+import dev.pagetwin.impl.path.Ldg;
+import dev.pagetwin.impl.path.Mprotect;
+import dev.pagetwin.impl.path.ZeroPage;
+import java.util.List;
+
+/**
+ * Bugs in the shared zero page. Setting {@code PG_mte_tagged} on it is not seeded, because no modelled operation reads
+ * its flag.
+ */
+final class ZeroPageBugs {
+    private ZeroPageBugs() {}
+
+    static final List<SeededBug> ALL = List.of(
+            visible("zero-page-keeps-old-tags", "tiny-zero", AGREEMENT)
+                    .from("synthetic, based on commit adfb6609c680")
+                    .in(Ldg.class, k -> new Ldg(k) {
+                        @Override
+                        protected int zeroPageTag(int granule) {
+                            return 1;
+                        }
+                    }),
+            visible("zero-page-cow-keeps-tags", "tiny-zero", "ProgramReadsItsTags")
+                    .in(ZeroPage.class, k -> new ZeroPage(k) {
+                        @Override
+                        protected void allocZeroed(int pfn, boolean mte) {
+                            super.allocZeroed(pfn, false);
+                            if (mte) {
+                                k.frames.setTagged(pfn);
+                            }
+                        }
+                    }),
+            bug("mprotect-skips-zero-page", "tiny-zero", AGREEMENT).in(Mprotect.class, k -> new Mprotect(k) {
+                @Override
+                protected long changedZero(long pte, byte vma) {
+                    return pte;
+                }
+            }),
+            bug("remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
+                    .from("fixed by commit 1ce6473d17e7")
+                    .in(ZeroPage.class, k -> new ZeroPage(k) {
+                        @Override
+                        protected boolean isUnused(int pfn) {
+                            return k.frames.data(pfn) == 0;
+                        }
+                    }));
+}

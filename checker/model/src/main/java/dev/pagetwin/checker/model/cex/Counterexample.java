@@ -1,0 +1,281 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Harm;
+import dev.pagetwin.checker.model.twin.ImpactRun;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A failing sequence of operations, as stored in a .cex file. Printing and parsing round-trip.
+ *
+ * @param id the file name without its extension, in kebab case
+ * @param title a one-sentence description of the bug
+ * @param design the design under test
+ * @param bug the seeded bug, or null if the unmodified design fails
+ * @param preset the named configuration that the bounds came from; informational
+ * @param bounds the size of the model
+ * @param compare the comparison mode
+ * @param minimal the length and minimality guarantee
+ * @param source the search that found it
+ * @param description the description, by line; the first must not be blank, and long ones are rewrapped
+ * @param steps the steps, with the specification's results
+ * @param divergence the failure at the last step; its text is sanitised for the file format
+ * @param end the user-visible effect, or null if none is known
+ * @param why the root cause in one sentence, or empty
+ */
+public record Counterexample(
+        String id,
+        String title,
+        String design,
+        @Nullable String bug,
+        String preset,
+        Bounds bounds,
+        Compare compare,
+        Minimal minimal,
+        String source,
+        List<String> description,
+        List<Step> steps,
+        Divergence divergence,
+        @Nullable End end,
+        String why) {
+
+    /**
+     * One step.
+     *
+     * @param op the operation
+     * @param result the specification's result
+     */
+    public record Step(Op op, Result result) {}
+
+    /**
+     * The user-visible effect of a divergence.
+     *
+     * @param steps any further steps needed to expose it, with the specification's results from the implementation's
+     *     state
+     * @param harm the effect after the last step
+     */
+    public record End(List<Step> steps, Harm harm) {
+        public End {
+            steps = List.copyOf(steps);
+        }
+
+        /** The actual or potential user-visible effect of the failing step itself; null if none. */
+        public static @Nullable End of(Counterexample cex, Design design) {
+            End at = of(cex, design, List.of());
+            Harm risk = at == null ? ImpactRun.risk(cex.bounds(), design, cex.ops()) : null;
+            return risk == null ? at : new End(List.of(), risk);
+        }
+
+        /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
+        public static @Nullable End of(Counterexample cex, Design design, List<Op> ops) {
+            ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.ops());
+            List<Step> taken = new ArrayList<>();
+            for (Op op : ops) {
+                Result result = after == null || after.harm() != null ? null : after.step(op);
+                if (result == null) {
+                    break;
+                }
+                taken.add(new Step(op, result));
+            }
+            Harm harm = after == null ? null : after.harm();
+            return harm == null ? null : new End(taken, harm);
+        }
+    }
+
+    public Counterexample {
+        check("id", id, Texts.isName(id));
+        check("title", title, Texts.isText(title, Texts.VALUE));
+        check("design", design, Texts.isDesign(design));
+        check("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
+        check("preset", preset, Texts.isName(preset));
+        check("source", source, Texts.isText(source, Texts.VALUE));
+        check("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
+        description = Texts.description(List.copyOf(description));
+        check("description", "", !description.isEmpty() && !description.get(0).isBlank());
+        description.forEach(line -> check("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
+        steps = List.copyOf(steps);
+        check("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
+        check("steps", steps.toString(), StepReader.reads(bounds, steps));
+        if (end != null) {
+            check("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
+            check("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
+        }
+        divergence = Texts.clean(divergence);
+        check("step", "step " + divergence.step(), divergence.step() == steps.size());
+        String breaks = String.join(", ", divergence.broken());
+        check("breaks", breaks, breaks.length() <= Texts.VALUE && areProperties(divergence.broken()));
+    }
+
+    private static boolean areProperties(List<String> names) {
+        return names.stream().allMatch(Texts::isProperty)
+                && names.stream().distinct().count() == names.size();
+    }
+
+    private static void check(String field, String value, boolean good) {
+        if (!good) {
+            throw new IllegalArgumentException("a counterexample's " + field + " cannot be '" + value + "'");
+        }
+    }
+
+    /**
+     * Creates a counterexample from a failing run, with a generated title and no explanation.
+     *
+     * @throws IllegalArgumentException if the run did not diverge
+     */
+    public static Counterexample found(
+            String id,
+            String design,
+            String preset,
+            Bounds bounds,
+            Compare compare,
+            Run run,
+            Minimal minimal,
+            String source) {
+        Divergence divergence = run.divergence();
+        if (divergence == null) {
+            throw new IllegalArgumentException("the run did not diverge");
+        }
+        List<String> description = List.of("Found by search.");
+        return new Counterexample(
+                id,
+                title(Texts.clean(divergence)),
+                design,
+                null,
+                preset,
+                bounds,
+                compare,
+                minimal,
+                source,
+                description,
+                steps(run),
+                divergence,
+                null,
+                "");
+    }
+
+    private static String title(Divergence divergence) {
+        String summary = divergence.summary();
+        return summary.length() <= Texts.VALUE
+                ? summary
+                : summary.substring(0, Texts.VALUE - 3).strip() + "...";
+    }
+
+    /** The steps of a run, with the specification's results. */
+    public static List<Step> steps(Run run) {
+        List<Step> steps = new ArrayList<>();
+        for (int i = 0; i < run.ops().size(); i++) {
+            steps.add(new Step(run.ops().get(i), run.results().get(i)));
+        }
+        return steps;
+    }
+
+    /** The operations, without their results. */
+    public List<Op> ops() {
+        return steps.stream().map(Step::op).toList();
+    }
+
+    /** A copy with another id and title. */
+    public Counterexample named(String newId, String newTitle) {
+        return with(copy -> {
+            copy.id = newId;
+            copy.title = newTitle;
+        });
+    }
+
+    /** All steps, including those after the divergence. */
+    public List<Step> allSteps() {
+        return end == null
+                ? steps
+                : Stream.concat(steps.stream(), end.steps().stream()).toList();
+    }
+
+    /** A copy with this user-visible effect. */
+    public Counterexample withEnd(@Nullable End value) {
+        return with(copy -> copy.end = value);
+    }
+
+    /** A copy with this description and root cause. */
+    public Counterexample withDescription(List<String> newDescription, String newWhy) {
+        return with(copy -> {
+            copy.description = newDescription;
+            copy.why = newWhy;
+        });
+    }
+
+    /** A copy for this seeded bug, or for the unmodified design if null. */
+    public Counterexample withBug(@Nullable String value) {
+        return with(copy -> copy.bug = value);
+    }
+
+    /** A copy with this minimality guarantee. */
+    public Counterexample withMinimal(Minimal value) {
+        return with(copy -> copy.minimal = value);
+    }
+
+    /** A copy with this {@code source} field. */
+    public Counterexample withSource(String value) {
+        return with(copy -> copy.source = value);
+    }
+
+    /**
+     * A copy with the steps of another run, such as a shrunk one.
+     *
+     * @throws IllegalArgumentException if the run did not diverge
+     */
+    public Counterexample withRun(Run run, Minimal newMinimal) {
+        Divergence found = run.divergence();
+        if (found == null) {
+            throw new IllegalArgumentException("the run did not diverge");
+        }
+        return with(copy -> {
+            copy.minimal = newMinimal;
+            copy.steps = steps(run);
+            copy.divergence = found;
+            copy.end = null;
+        });
+    }
+
+    private Counterexample with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new Counterexample(
+                copy.id,
+                copy.title,
+                design,
+                copy.bug,
+                preset,
+                bounds,
+                compare,
+                copy.minimal,
+                copy.source,
+                copy.description,
+                copy.steps,
+                copy.divergence,
+                copy.end,
+                copy.why);
+    }
+
+    /** The components that a copy may change. */
+    private final class Copy {
+        private String id = Counterexample.this.id;
+        private String title = Counterexample.this.title;
+        private @Nullable String bug = Counterexample.this.bug;
+        private Minimal minimal = Counterexample.this.minimal;
+        private String source = Counterexample.this.source;
+        private List<String> description = Counterexample.this.description;
+        private List<Step> steps = Counterexample.this.steps;
+        private Divergence divergence = Counterexample.this.divergence;
+        private @Nullable End end = Counterexample.this.end;
+        private String why = Counterexample.this.why;
+    }
+}

@@ -1,0 +1,135 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.common.host.AtomicFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.CodeSource;
+
+/** Reads and writes counterexamples. */
+public final class Counterexamples {
+    /** The file name extension. */
+    public static final String ENDING = ".cex";
+
+    /** The size limit of a file. */
+    public static final int MAX_BYTES = Texts.BYTES;
+
+    private Counterexamples() {}
+
+    /** The committed counterexamples: under {@code pagetwin.root}, else in the working directory, else in the jar. */
+    public static Path directory() {
+        String root = System.getProperty("pagetwin.root");
+        Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
+        return root != null || Files.isDirectory(directory) || !Files.isDirectory(Bundled.DIRECTORY)
+                ? directory
+                : Bundled.DIRECTORY;
+    }
+
+    /** The counterexamples bundled with the classes. */
+    private static final class Bundled {
+        static final Path DIRECTORY = directory();
+
+        private static Path directory() {
+            try {
+                CodeSource source = Counterexamples.class.getProtectionDomain().getCodeSource();
+                URL own = source == null ? null : source.getLocation();
+                if (own == null) {
+                    throw new IOException("unknown code source");
+                }
+                Path place = Path.of(own.toURI());
+                // Stays open as long as the program runs.
+                return Files.isDirectory(place)
+                        ? place.resolve("counterexamples")
+                        : FileSystems.newFileSystem(place).getPath("/counterexamples");
+            } catch (URISyntaxException | IOException e) {
+                throw new IllegalStateException("cannot read the pagetwin jar", e);
+            }
+        }
+    }
+
+    /** The canonical text. */
+    public static String print(Counterexample cex) {
+        return Printer.print(cex);
+    }
+
+    /**
+     * Parses a counterexample file, or an email that contains one.
+     *
+     * @param file the name to use in errors
+     */
+    public static Counterexample parse(String file, byte[] bytes) throws CexException {
+        Counterexample cex = anywhere(file, bytes);
+        int canonical = bytes(cex).length;
+        if (canonical > Texts.BYTES) {
+            throw new CexException(file, 1, 1, canonical + " bytes in canonical form", "at most " + Texts.BYTES);
+        }
+        return cex;
+    }
+
+    private static Counterexample anywhere(String file, byte[] bytes) throws CexException {
+        Lines lines = Lines.of(file, bytes);
+        CexException failure;
+        try {
+            return Parser.parse(lines);
+        } catch (CexException e) {
+            failure = e;
+        }
+        // For a plain file report the original error; for an email, the error in the embedded file.
+        boolean bare = lines.isBare();
+        for (Lines found : Mail.find(file, bytes)) {
+            try {
+                return Parser.parse(found);
+            } catch (CexException e) {
+                failure = bare ? failure : e;
+                bare = true;
+            }
+        }
+        throw failure;
+    }
+
+    /** Parses a counterexample from a string. */
+    public static Counterexample parse(String file, String text) throws CexException {
+        return parse(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Parses a counterexample file. */
+    public static Counterexample load(Path file) throws IOException, CexException {
+        return read(file).counterexample();
+    }
+
+    /** Parses a file and keeps its text, for {@link Replay}. */
+    public static CexFile read(Path file) throws IOException, CexException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return read(file.toString(), in);
+        }
+    }
+
+    /**
+     * Parses a stream.
+     *
+     * @param name the name to use in errors
+     */
+    public static CexFile read(String name, InputStream in) throws IOException, CexException {
+        // Read one byte past the limit to detect oversized input.
+        byte[] bytes = in.readNBytes(Texts.BYTES + 1);
+        return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), parse(name, bytes));
+    }
+
+    /** Writes the canonical text, replacing the file atomically. */
+    public static void save(Path file, Counterexample cex) throws IOException {
+        byte[] bytes = bytes(cex);
+        if (bytes.length > Texts.BYTES) {
+            throw new IOException(file + " would have " + bytes.length + " bytes; at most " + Texts.BYTES);
+        }
+        AtomicFile.write(file, bytes);
+    }
+
+    private static byte[] bytes(Counterexample cex) {
+        return print(cex).getBytes(StandardCharsets.UTF_8);
+    }
+}

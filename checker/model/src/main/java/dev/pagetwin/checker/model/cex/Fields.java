@@ -1,0 +1,108 @@
+package dev.pagetwin.checker.model.cex;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Reads the fields of a file, each once and in order. */
+final class Fields {
+    static final List<String> NAMES = List.of(
+            "id", "title", "design", "bug", "bounds", "profile", "compare", "verdict", "breaks", "minimal", "source",
+            "diverge", "harm", "why");
+
+    private final Lines lines;
+    private int read;
+
+    Fields(Lines lines) {
+        this.lines = lines;
+    }
+
+    /** The words of the next field, after its name. */
+    Words next() throws CexException {
+        String name = NAMES.get(read);
+        String expected = "field " + name;
+        Line line = lines.next(expected);
+        Words words = line.words();
+        Word head = words.next();
+        if (!line.text().isEmpty() && head.at() > 0) {
+            throw line.error(0, "a space", expected);
+        }
+        if (!head.is(name)) {
+            int other = NAMES.indexOf(head.text());
+            String found = (other < read ? "a second field " : "field ") + head.text();
+            throw other < 0 ? head.not(expected) : head.not(found, expected);
+        }
+        read++;
+        return words;
+    }
+
+    /** Whether the next, optional field is present. Advances past it if absent. */
+    boolean isThere() {
+        boolean there = lines.at(NAMES.get(read) + " ");
+        read += there ? 0 : 1;
+        return there;
+    }
+
+    /** The next field, a name. */
+    String name(String expected) throws CexException {
+        Words words = next();
+        String name = name(words.next(), expected);
+        words.end();
+        return name;
+    }
+
+    /** The next field, the name of a design. */
+    String design() throws CexException {
+        Words words = next();
+        Word word = words.next();
+        if (!Texts.isDesign(word.text())) {
+            throw word.not("the name of a design (a-z, 0-9, - and ., at most " + Texts.NAME + ")");
+        }
+        words.end();
+        return word.text();
+    }
+
+    /** Validates a token as a name. */
+    static String name(Word word, String expected) throws CexException {
+        if (!Texts.isName(word.text())) {
+            throw word.not(expected + " (a-z, 0-9 and -, at most " + Texts.NAME + ")");
+        }
+        return word.text();
+    }
+
+    /** The next field, free text. */
+    String text(String expected) throws CexException {
+        Word phrase = next().phrase();
+        if (phrase.isEnd()) {
+            throw phrase.not(expected);
+        }
+        bounded(phrase, Texts.length(phrase.text()));
+        return phrase.text();
+    }
+
+    /** Rejects a value too long for a canonical line. */
+    static void bounded(Word value, int length) throws CexException {
+        if (length > Texts.VALUE) {
+            throw value.not(length + " characters", "at most " + Texts.VALUE);
+        }
+    }
+
+    /** The next field, one of several words. */
+    <T> T choice(T[] all, Function<T, String> text) throws CexException {
+        Words words = next();
+        T value = choice(words.next(), all, text);
+        words.end();
+        return value;
+    }
+
+    /** Parses a token as one of the given values. */
+    static <T> T choice(Word word, T[] all, Function<T, String> text) throws CexException {
+        for (T value : all) {
+            if (word.is(text.apply(value))) {
+                return value;
+            }
+        }
+        throw word.not(Arrays.stream(all).map(text).collect(Collectors.joining(" or ")));
+    }
+}

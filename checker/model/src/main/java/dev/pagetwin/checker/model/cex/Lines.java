@@ -1,0 +1,152 @@
+package dev.pagetwin.checker.model.cex;
+
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CoderResult;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Reads a file by line, joins continuation lines and rejects anything but plain text. */
+final class Lines {
+    private final String file;
+
+    /** The physical lines. The last follows the final line feed, so it is empty in a complete file. */
+    private final List<Row> rows;
+
+    /** The invalid UTF-8 byte that stopped decoding, or empty. */
+    private final String damage;
+
+    private int next;
+
+    /**
+     * A physical line.
+     *
+     * @param number the line number, from 1
+     * @param before the length of the stripped prefix, in characters
+     */
+    record Row(String text, int number, int before) {}
+
+    private Lines(String file, List<Row> rows, String damage) {
+        this.file = file;
+        this.rows = rows;
+        this.damage = damage;
+    }
+
+    static Lines of(String file, byte[] bytes) throws CexException {
+        if (bytes.length > Texts.BYTES) {
+            throw new CexException(file, 1, 1, bytes.length + " bytes", "at most " + Texts.BYTES);
+        }
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        CharBuffer out = CharBuffer.allocate(bytes.length);
+        CoderResult result = StandardCharsets.UTF_8
+                .newDecoder()
+                .onMalformedInput(CodingErrorAction.REPORT)
+                .onUnmappableCharacter(CodingErrorAction.REPORT)
+                .decode(in, out, true);
+        boolean whole = !result.isError();
+        String damage = whole ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
+        List<Row> rows = new ArrayList<>();
+        for (String text : out.flip().toString().split("\n", -1)) {
+            rows.add(new Row(text, rows.size() + 1, 0));
+        }
+        return new Lines(file, rows, damage);
+    }
+
+    /** Wraps lines extracted from an email. */
+    static Lines of(String file, List<Row> found) {
+        List<Row> rows = new ArrayList<>(found);
+        rows.add(new Row("", found.get(found.size() - 1).number() + 1, 0));
+        return new Lines(file, rows, "");
+    }
+
+    /** The next logical line. Lines indented by at least {@link Texts#COLUMN} are continuations. */
+    Line next(String expected) throws CexException {
+        StringBuilder text = new StringBuilder();
+        List<Line.Piece> pieces = new ArrayList<>();
+        do {
+            Row row = row(expected);
+            int from = pieces.isEmpty() ? 0 : Texts.indentation(row.text());
+            text.append(pieces.isEmpty() ? "" : from < Texts.FIELD ? "   " : " ");
+            pieces.add(new Line.Piece(text.length(), row.number(), row.before() + from));
+            text.append(row.text(), from, row.text().length());
+        } while (at(Texts.COLUMN));
+        Line line = new Line(file, text.toString(), pieces);
+        if (Texts.length(line.text()) > Texts.LINE) {
+            int over = line.text().offsetByCodePoints(0, Texts.LINE);
+            throw line.error(over, "a line of " + Texts.length(line.text()) + " characters", "at most " + Texts.LINE);
+        }
+        return line;
+    }
+
+    private Row row(String expected) throws CexException {
+        Row row = rows.get(next);
+        Line line = line(row);
+        boolean last = next == rows.size() - 1;
+        if (last && row.text().isEmpty() && damage.isEmpty()) {
+            throw line.error(0, "the end of the file", expected);
+        }
+        check(line);
+        int end = row.text().length();
+        if (last) {
+            throw damage.isEmpty()
+                    ? line.error(end, "the end of the file", "a line feed at the end of the line")
+                    : line.error(end, damage, "UTF-8 text");
+        }
+        if (row.text().endsWith(" ")) {
+            throw line.error(row.text().stripTrailing().length(), "a space at the end of the line", "none");
+        }
+        next++;
+        return row;
+    }
+
+    private Line line(Row row) {
+        return new Line(file, row.text(), List.of(new Line.Piece(0, row.number(), row.before())));
+    }
+
+    /** Whether the input starts like a plain file, without an email's CRLF. */
+    boolean isBare() {
+        String first = rows.get(0).text();
+        return first.startsWith("cex") && !first.endsWith("\r");
+    }
+
+    /** Whether the next line has this prefix. */
+    boolean at(String prefix) {
+        return rows.get(next).text().startsWith(prefix);
+    }
+
+    /** Whether this field occurs before the next {@code ---} separator. */
+    boolean hasField(String name) {
+        return rows.subList(next, rows.size()).stream()
+                .takeWhile(row -> !row.text().equals(Printer.RULE))
+                .anyMatch(row -> row.text().startsWith(name + " "));
+    }
+
+    /** Requires the end of the file. */
+    void end() throws CexException {
+        Line line = line(rows.get(next));
+        if (next < rows.size() - 1 || !line.text().isEmpty()) {
+            check(line);
+            throw line.words().rest().not("the end of the file");
+        }
+        if (!damage.isEmpty()) {
+            throw line.error(0, damage, "the end of the file");
+        }
+    }
+
+    private static void check(Line line) throws CexException {
+        String text = line.text();
+        for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+            int c = text.codePointAt(at);
+            if (!Texts.isVisible(c)) {
+                throw switch (c) {
+                    case '\r' -> line.error(at, "a carriage return", "lines that end in a line feed alone");
+                    case '\t' -> line.error(at, "a tab", "spaces");
+                    default -> line.error(at, String.format(Locale.ROOT, "U+%04X", c), "visible text");
+                };
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.model.cex;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A counterexample's length and minimality guarantee.
+ *
+ * @param steps the length after shrinking
+ * @param from the length before shrinking, or null if it was never longer
+ * @param claim the guarantee
+ */
+public record Minimal(int steps, @Nullable Integer from, Claim claim) {
+    /** The strength of the minimality guarantee. */
+    public enum Claim {
+        /** Exhaustive search found no shorter counterexample. */
+        SHORTEST("shortest possible"),
+        /** Removing any single step makes the failure disappear. */
+        ONE_MINIMAL("no step can be dropped"),
+        /** Shrinking stopped early. */
+        UNFINISHED("the minimiser ran out of budget");
+
+        private final String text;
+
+        Claim(String text) {
+            this.text = text;
+        }
+    }
+
+    private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,8})(?: of ([1-9]\\d{0,8}))? steps?, (.+)");
+
+    public Minimal {
+        if (steps < 1 || (from != null && from < steps)) {
+            throw new IllegalArgumentException(steps + " of " + from + " steps");
+        }
+    }
+
+    /** The form in a file, such as {@code 9 of 41 steps, no step can be dropped}. */
+    public String text() {
+        Integer most = from;
+        int counted = most == null ? steps : most;
+        return (most == null ? "" : steps + " of ") + counted + (counted == 1 ? " step, " : " steps, ") + claim.text;
+    }
+
+    /** Parses the output of {@link #text}; null if malformed. */
+    static @Nullable Minimal parse(String text) {
+        Matcher m = FORM.matcher(text);
+        if (!m.matches()) {
+            return null;
+        }
+        String steps = m.group(1);
+        String from = m.group(2);
+        for (Claim claim : Claim.values()) {
+            if (claim.text.equals(m.group(3))) {
+                return checked(number(steps), from == null ? null : number(from), claim, text);
+            }
+        }
+        return null;
+    }
+
+    private static int number(@Nullable String digits) {
+        return Integer.parseInt(String.valueOf(digits));
+    }
+
+    private static @Nullable Minimal checked(int steps, @Nullable Integer from, Claim claim, String text) {
+        if (from != null && from < steps) {
+            return null;
+        }
+        Minimal minimal = new Minimal(steps, from, claim);
+        return minimal.text().equals(text) ? minimal : null;
+    }
+}

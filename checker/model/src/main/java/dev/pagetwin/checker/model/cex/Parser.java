@@ -1,0 +1,273 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.checker.model.twin.Harm;
+import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.tagstorage.Region;
+import dev.pagetwin.spec.tagstorage.RegionText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses a counterexample file. Strict except for the spacing between columns. */
+final class Parser {
+    private static final List<String> SIZES = List.of(
+            "mms",
+            "vas",
+            "pages",
+            "slots",
+            "granules",
+            "tags",
+            "data",
+            "offsets",
+            "order",
+            "devices",
+            "cont",
+            "ratio",
+            "regions");
+
+    /** The maximum of each mandatory size, as in {@link Bounds}. */
+    private static final List<Integer> MAX = List.of(26, 1024, 1024, 1024, 4096, 16, 16);
+
+    private static final int MAX_OFFSETS = 1024;
+
+    private static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
+    private static final Claim[] LATER_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
+    private static final int MAX_RATIO = 64;
+
+    private static final Pattern HARM = Pattern.compile("step ([0-9]+), ([A-Z][A-Za-z0-9]*): (.+)");
+
+    private final Lines lines;
+    private final Fields fields;
+
+    private Parser(Lines lines) {
+        this.lines = lines;
+        this.fields = new Fields(lines);
+    }
+
+    static Counterexample parse(Lines lines) throws CexException {
+        return new Parser(lines).file();
+    }
+
+    private Counterexample file() throws CexException {
+        version();
+        String id = fields.name("an id");
+        String title = fields.text("a title");
+        String design = fields.design();
+        String bug = fields.name("the id of a bug, or none");
+        Words words = fields.next();
+        String preset = Fields.name(words.next(), "the name of a preset");
+        List<Integer> sizes = sizes(words);
+        List<Region> regions = regions(words, sizes);
+        Bounds bounds = bounds(sizes, profile()).withRegions(regions);
+        Compare compare = fields.choice(Compare.values(), ValueText::text);
+        FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
+        List<String> broken = breaks();
+        Minimal minimal = minimal();
+        String source = fields.text("a source");
+        rule();
+        StepReader reader = new StepReader(bounds);
+        List<String> description = reader.description(lines);
+        List<Step> steps = reader.steps(lines);
+        int last = lastStep(steps.size());
+        var differences = DifferenceReader.differences(lines);
+        End end = fields.isThere() ? new End(steps.subList(last, steps.size()), harm(steps.size())) : null;
+        String why = lines.at(Printer.RULE) ? "" : fields.text("the root cause in a sentence");
+        rule();
+        lines.end();
+        return new Counterexample(
+                id,
+                title,
+                design,
+                bug.equals("none") ? null : bug,
+                preset,
+                bounds,
+                compare,
+                minimal,
+                source,
+                description,
+                steps.subList(0, last),
+                new Divergence(failure, last, differences, broken),
+                end,
+                why);
+    }
+
+    /** Reads the first line. Text after the version is a comment. */
+    private void version() throws CexException {
+        String expected = "'cex " + Printer.VERSION + "', as a counterexample begins";
+        Words words = lines.next(expected).words();
+        Word head = words.next();
+        if (!head.is("cex") || head.at() > 0) {
+            throw head.not(expected);
+        }
+        Word version = words.next();
+        if (!version.is(String.valueOf(Printer.VERSION))) {
+            String newest = "version " + Printer.VERSION + ", which this tool reads";
+            throw version.isEnd() ? version.not(newest) : version.not("version " + version.found(), newest);
+        }
+    }
+
+    private static List<Integer> sizes(Words words) throws CexException {
+        List<Integer> sizes = new ArrayList<>();
+        for (int most : MAX) {
+            sizes.add(words.value(SIZES, sizes.size()).number(1, most));
+        }
+        sizes.add(words.hasKey("offsets") ? words.value(SIZES, sizes.size()).number(1, MAX_OFFSETS) : 0);
+        sizes.add(words.hasKey("order") ? words.value(SIZES, sizes.size()).number(1, mostOrder(sizes)) : 0);
+        sizes.add(words.hasKey("devices") ? devices(words.value(SIZES, sizes.size()), sizes) : 1);
+        sizes.add(words.hasKey("cont") ? cont(words.value(SIZES, sizes.size())) : 0);
+        return sizes;
+    }
+
+    /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
+    private static int devices(Word word, List<Integer> sizes) throws CexException {
+        int slots = sizes.get(SIZES.indexOf("slots"));
+        int devices = word.number(2, Math.min(slots, 29));
+        if (slots % (devices << sizes.get(SIZES.indexOf("order"))) != 0) {
+            throw word.not("a number of swap devices that divides " + slots + " slots evenly");
+        }
+        return devices;
+    }
+
+    private static int cont(Word word) throws CexException {
+        int cont = word.number(1, 1024);
+        if (Integer.bitCount(cont) != 1) {
+            throw word.not("a power of two");
+        }
+        return cont;
+    }
+
+    /** A folio must fit in memory. */
+    private static int mostOrder(List<Integer> sizes) {
+        return Math.min(Bounds.MAX_ORDER, 31 - Integer.numberOfLeadingZeros(sizes.get(SIZES.indexOf("pages"))));
+    }
+
+    private static Bounds bounds(List<Integer> n, Profile profile) {
+        return new Bounds(n.get(0), n.get(1), n.get(2), n.get(3), n.get(4), n.get(5), n.get(6), profile)
+                .withOffsets(n.get(7))
+                .withOrder(n.get(8))
+                .withDevices(n.get(9))
+                .withCont(n.get(10));
+    }
+
+    /** Parses the optional tag storage regions at the end of the line. */
+    private static List<Region> regions(Words words, List<Integer> sizes) throws CexException {
+        if (!words.hasKey("ratio")) {
+            words.end();
+            return List.of();
+        }
+        int ratio = words.value(SIZES, sizes.size()).number(1, MAX_RATIO);
+        Word word = words.value(SIZES, sizes.size() + 1);
+        words.end();
+        try {
+            List<Region> regions = RegionText.parse(word.text(), ratio, sizes.get(SIZES.indexOf("pages")));
+            if (regions == null) {
+                throw word.not(RegionText.EXPECTED);
+            }
+            return regions;
+        } catch (IllegalArgumentException e) {
+            String[] parts =
+                    String.valueOf(e.getMessage()).replaceFirst("^region: ", "").split(", expected ", 2);
+            throw word.not("a region that " + parts[0], parts[parts.length - 1]);
+        }
+    }
+
+    private Profile profile() throws CexException {
+        Words words = fields.next();
+        SaveAt save = Fields.choice(words.value(PROFILE, 0), SaveAt.values(), ValueText::text);
+        String slotCache = Fields.choice(words.value(PROFILE, 1), new String[] {"on", "off"}, on -> on);
+        Device device = Fields.choice(words.value(PROFILE, 2), Device.values(), ValueText::text);
+        boolean scrub = words.hasKey("scrub");
+        if (scrub) {
+            Fields.choice(words.value(PROFILE, 3), new String[] {"on"}, on -> on);
+        }
+        Claim claim = words.hasMore()
+                ? Fields.choice(words.value(PROFILE, 4), LATER_CLAIMS, ValueText::text)
+                : Claim.ON_DEMAND;
+        words.end();
+        return new Profile(save, slotCache.equals("on"), device, scrub, claim);
+    }
+
+    private List<String> breaks() throws CexException {
+        Words words = fields.next();
+        Word word = words.next();
+        if (word.is("none")) {
+            words.end();
+            return List.of();
+        }
+        List<String> broken = new ArrayList<>();
+        while (word.text().endsWith(",")) {
+            property(word, word.text().substring(0, word.text().length() - 1), broken);
+            word = words.next();
+        }
+        property(word, word.text(), broken);
+        words.end();
+        Fields.bounded(word, String.join(", ", broken).length());
+        return broken;
+    }
+
+    private static void property(Word word, String name, List<String> broken) throws CexException {
+        if (!Texts.isProperty(name)) {
+            throw word.not("the name of a property" + (broken.isEmpty() ? ", or none" : ""));
+        }
+        if (broken.contains(name)) {
+            throw word.not("a second " + name, "another property");
+        }
+        broken.add(name);
+    }
+
+    private Minimal minimal() throws CexException {
+        Word phrase = fields.next().phrase();
+        Minimal minimal = Minimal.parse(phrase.text());
+        if (minimal == null) {
+            throw phrase.not("such as '9 of 41 steps, no step can be dropped' or '9 steps, shortest possible'");
+        }
+        return minimal;
+    }
+
+    private void rule() throws CexException {
+        Line line = lines.next(Printer.RULE);
+        if (!line.text().equals(Printer.RULE)) {
+            throw line.words().rest().not(Printer.RULE);
+        }
+    }
+
+    /** The failing step: the last one, unless further steps lead to a {@code harm} field. */
+    private int lastStep(int steps) throws CexException {
+        Words words = fields.next();
+        Word step = words.next();
+        if (!step.is("step")) {
+            throw step.not("step " + steps);
+        }
+        Word number = words.next();
+        boolean hasHarm = lines.hasField("harm");
+        int last = hasHarm ? number.number(1, steps) : steps;
+        if (!number.is(String.valueOf(last))) {
+            throw number.not(last + ", the last step");
+        }
+        words.end();
+        return last;
+    }
+
+    private Harm harm(int last) throws CexException {
+        Word phrase = fields.next().phrase();
+        Matcher parts = HARM.matcher(phrase.text());
+        if (!parts.matches()
+                || !String.valueOf(last).equals(parts.group(1))
+                || !Texts.isText(String.valueOf(parts.group(3)), Texts.DESCRIPTION)) {
+            throw phrase.not("such as 'step " + last + ", NoLostTags: the tags that A stored at v0 are lost'");
+        }
+        Fields.bounded(phrase, Texts.length(phrase.text()));
+        return new Harm(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));
+    }
+}

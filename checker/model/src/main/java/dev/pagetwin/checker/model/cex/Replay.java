@@ -1,0 +1,148 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** Verifies a counterexample: it must reproduce as recorded, pass on the reference design and be minimal. */
+public final class Replay {
+    /** Runs operations until the first divergence, like {@code Twin.run}. */
+    @FunctionalInterface
+    public interface Runner {
+        Run run(Bounds bounds, Design design, Compare compare, List<Op> ops);
+    }
+
+    private final Runner runner;
+
+    /** Replays with the given runner. */
+    public Replay(Runner runner) {
+        this.runner = runner;
+    }
+
+    /**
+     * Returns one line per problem, prefixed with the file name. A step is redundant if the run without it has the same
+     * failure class and violates the same properties.
+     *
+     * @param buggy the design that should fail
+     * @param reference the design that should pass
+     */
+    public List<String> findings(CexFile file, Design buggy, Design reference) {
+        Divergence recorded = file.counterexample().divergence();
+        return findings(file, buggy, reference, new FailureIdentity(recorded.failure(), recorded.broken()));
+    }
+
+    /**
+     * Returns one line per problem, for a file that was shrunk to preserve a specific failure.
+     *
+     * @param keep the failure that must disappear when any step is removed
+     */
+    public List<String> findings(CexFile file, Design buggy, Design reference, FailureIdentity keep) {
+        List<String> findings = new ArrayList<>();
+        Counterexample cex = file.counterexample();
+        buggy(cex, buggy, findings);
+        reference(cex, reference, findings);
+        minimal(cex, buggy, keep, findings);
+        return findings.stream()
+                .map(finding -> Texts.printable(file.name() + ": " + finding))
+                .toList();
+    }
+
+    private void buggy(Counterexample cex, Design design, List<String> findings) {
+        Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
+        String on = "on " + design.name() + ", ";
+        results(cex, run, findings);
+        Divergence raw = run.divergence();
+        if (raw == null) {
+            findings.add(
+                    on + "all steps agree; the file says: " + cex.divergence().summary());
+            return;
+        }
+        Divergence found = Texts.clean(raw);
+        Divergence expected = cex.divergence();
+        differ(on + "verdict", found.failure().verdict(), expected.failure().verdict(), findings);
+        differ(on + "step", found.step(), expected.step(), findings);
+        differ(on + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
+        for (int i = 0;
+                i < Math.max(found.differences().size(), expected.differences().size());
+                i++) {
+            differ(on + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
+        }
+        harm(cex, design, findings);
+    }
+
+    private static String difference(Divergence divergence, int index) {
+        if (index >= divergence.differences().size()) {
+            return "none";
+        }
+        var difference = divergence.differences().get(index);
+        return difference.path() + ": spec " + difference.spec() + ", impl " + difference.impl();
+    }
+
+    private static void differ(String what, Object found, Object recorded, List<String> findings) {
+        if (!Objects.equals(found, recorded)) {
+            findings.add(what + " is " + found + "; the file says " + recorded);
+        }
+    }
+
+    private static void results(Counterexample cex, Run run, List<String> findings) {
+        List<Step> steps = cex.steps();
+        for (int i = 0; i < Math.min(steps.size(), run.results().size()); i++) {
+            String found = run.results().get(i).text();
+            String recorded = steps.get(i).result().text();
+            differ("the specification's result of step " + (i + 1), found, recorded, findings);
+        }
+    }
+
+    private void reference(Counterexample cex, Design reference, List<String> findings) {
+        List<Op> all = cex.allSteps().stream().map(Step::op).toList();
+        Run run = runner.run(cex.bounds(), reference, Compare.STATE, all);
+        Divergence divergence = run.divergence();
+        if (divergence != null) {
+            findings.add("on " + reference.name() + ", which should agree, it "
+                    + Texts.clean(divergence).summary());
+        }
+    }
+
+    private static void harm(Counterexample cex, Design design, List<String> findings) {
+        End recorded = cex.end();
+        if (recorded == null) {
+            return;
+        }
+        List<Op> ops = recorded.steps().stream().map(Step::op).toList();
+        End found = ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
+        if (!Objects.equals(recorded, found)) {
+            findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
+                    + recorded.harm().words());
+        }
+        for (int i = 0; i < ops.size(); i++) {
+            List<Op> rest = new ArrayList<>(ops);
+            rest.remove(i);
+            End without = End.of(cex, design, rest);
+            if (without != null
+                    && without.harm().property().equals(recorded.harm().property())) {
+                findings.add("step " + (cex.steps().size() + i + 1) + " can be dropped");
+            }
+        }
+    }
+
+    private void minimal(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
+        differ("the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
+        for (int i = 0; i < cex.steps().size(); i++) {
+            List<Op> rest = new ArrayList<>(cex.ops());
+            rest.remove(i);
+            if (keep.keeps(runner.run(cex.bounds(), design, cex.compare(), rest).divergence())) {
+                findings.add("step " + (i + 1) + " can be dropped");
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Ops;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Resource limits for counterexample files. Cost is model size times step count, and a short file can make either
+ * large. Costs are computed, not timed, so every host accepts the same files.
+ */
+public final class ReplayCost {
+    /** The replay limit, in tag comparisons: about a minute. */
+    public static final long MAX_REPLAY = 30_000_000_000L;
+
+    /** The limit on state elements recorded for a report: a few hundred megabytes. */
+    public static final long MAX_RECORDED = 4_000_000;
+
+    /** The shrinking limit, in tag comparisons: half an hour at worst, far more than search results need. */
+    public static final long MAX_SHRINK = 1_000_000_000_000L;
+
+    /** The limit on operations enumerated for an exhaustive search: a few megabytes. */
+    public static final long MAX_OPERATIONS = 200_000;
+
+    /** The fixed cost of a step, in tag comparisons (about 2 ns each). */
+    private static final long STEP = 20_000;
+
+    private static final long ENTRY = 200;
+    private static final long PAGE = 40;
+
+    private ReplayCost() {}
+
+    /** The number of state elements: PTEs, pages, swap slots, their tags and shmem pages. */
+    static long places(Bounds b) {
+        return (long) b.mms() * b.vas() + (long) (b.pages() + b.slots()) * (b.granules() + 1) + b.offsets();
+    }
+
+    /** The cost of one step and its comparison. */
+    static long step(Bounds b) {
+        long pages = b.pages() + b.slots() + b.offsets();
+        return STEP + ENTRY * b.mms() * b.vas() + pages * (PAGE + b.granules());
+    }
+
+    /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */
+    public static long replay(Counterexample cex) {
+        long steps = cex.steps().size();
+        return step(cex.bounds()) * steps * (steps + 1);
+    }
+
+    /** The number of state elements recorded to show every step. */
+    public static long recording(Counterexample cex) {
+        return places(cex.bounds()) * (cex.steps().size() + 1L);
+    }
+
+    /** The number of operation and argument combinations. */
+    public static long operations(Bounds bounds) {
+        return Ops.KINDS.stream().mapToLong(kind -> kind.count(bounds)).sum();
+    }
+
+    /** An error message if the replay would exceed {@link #MAX_REPLAY}, else null. */
+    public static @Nullable String tooLongToReplay(Counterexample cex) {
+        return tooMuch(replay(cex), "comparisons in its replay", MAX_REPLAY, cex);
+    }
+
+    /** An error message if the report would exceed {@link #MAX_RECORDED}, else null. */
+    public static @Nullable String tooLargeToShow(Counterexample cex) {
+        return tooMuch(recording(cex), "state elements to show", MAX_RECORDED, cex);
+    }
+
+    /** An error message if a search would exceed {@link #MAX_OPERATIONS}, else null. */
+    public static @Nullable String tooManyOperations(Counterexample cex) {
+        return tooMuch(operations(cex.bounds()), "operations to try", MAX_OPERATIONS, cex);
+    }
+
+    private static @Nullable String tooMuch(long found, String what, long most, Counterexample cex) {
+        return found <= most
+                ? null
+                : "found " + found + " " + what + " (steps " + cex.steps().size() + ", state elements "
+                        + places(cex.bounds()) + "), expected at most " + most;
+    }
+
+    /** The shrinking budget: fewer trials for more expensive runs. */
+    public static ShrinkBudget shrinking(Bounds bounds, int steps) {
+        long trials = MAX_SHRINK / (step(bounds) * Math.max(1, steps));
+        return new ShrinkBudget(Math.max(1, Math.min(ShrinkBudget.DEFAULT.trials(), trials)));
+    }
+}

@@ -1,0 +1,172 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.checker.model.twin.Difference;
+import dev.pagetwin.checker.model.twin.Divergence;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Character and length limits of the counterexample format. */
+public final class Texts {
+    /** The longest line, in characters. */
+    static final int LINE = 400;
+
+    /** The column at which the values of fields begin, from 0. */
+    static final int FIELD = 9;
+
+    /** The indentation of a column on its own line: between that of a difference and that of a field value. */
+    static final String COLUMN = "    ";
+
+    /** The wrapping width, chosen to fit a terminal when quoted twice. Longer words are not split. */
+    static final int WIDTH = 78;
+
+    /** The longest value of a field. */
+    static final int VALUE = LINE - FIELD;
+
+    /** The longest description line, without its {@code "# "}. Exceeds {@link #WIDTH} as words are not split. */
+    static final int DESCRIPTION = 98;
+
+    /** The longest path of a difference. With two values of {@link #SIDE} characters it fills a line. */
+    static final int PATH = WIDTH - 2;
+
+    static final int SIDE = 150;
+
+    /** The longest name of a counterexample, design, bug or preset. */
+    static final int NAME = 60;
+
+    static final int STEPS = 10_000;
+    static final int BYTES = 1 << 20;
+
+    private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
+    private static final Pattern VERSIONED = Pattern.compile("[a-z0-9]+(?:[-.][a-z0-9]+)*");
+    private static final Pattern PROPERTY = Pattern.compile("[A-Z][A-Za-z0-9]*");
+
+    private Texts() {}
+
+    static int length(String text) {
+        return text.codePointCount(0, text.length());
+    }
+
+    /** Lower-case words and numbers with hyphens between them. */
+    static boolean isName(String text) {
+        return text.length() <= NAME && KEBAB.matcher(text).matches();
+    }
+
+    /** A name that may have a version in it, as {@code linux-6.12} has. */
+    static boolean isDesign(String text) {
+        return text.length() <= NAME && VERSIONED.matcher(text).matches();
+    }
+
+    /** The name of an invariant or monitor. */
+    static boolean isProperty(String text) {
+        return PROPERTY.matcher(text).matches();
+    }
+
+    /** Whether a character is allowed: a space or a visible, non-control character. */
+    static boolean isVisible(int c) {
+        return c == ' '
+                || switch (Character.getType(c)) {
+                    case Character.CONTROL,
+                            Character.FORMAT,
+                            Character.SURROGATE,
+                            Character.SPACE_SEPARATOR,
+                            Character.LINE_SEPARATOR,
+                            Character.PARAGRAPH_SEPARATOR -> false;
+                    default -> true;
+                };
+    }
+
+    /** Free text: visible, not empty, no space at either end, one between two words. */
+    static boolean isText(String text, int longest) {
+        return isDescription(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
+    }
+
+    /** A description line: visible, no trailing space; it may be empty or indented. */
+    static boolean isDescription(String text, int longest) {
+        return length(text) <= longest && text.codePoints().allMatch(Texts::isVisible) && !text.endsWith(" ");
+    }
+
+    /** A column of a difference: ASCII without double spaces, which separate columns. */
+    static boolean isColumn(String text, int longest) {
+        return isText(text, longest) && isAscii(text);
+    }
+
+    static boolean isAscii(String text) {
+        return text.chars().allMatch(c -> c < 128);
+    }
+
+    /** Rewraps each paragraph of a description that has an overlong line. */
+    static List<String> description(List<String> lines) {
+        List<String> description = new ArrayList<>();
+        for (int from = 0, to; from < lines.size(); from = to) {
+            to = from + 1;
+            while (to < lines.size() && isParagraph(lines.get(from)) && isParagraph(lines.get(to))) {
+                to++;
+            }
+            List<String> paragraph = lines.subList(from, to);
+            int room = WIDTH - 2;
+            boolean fits = paragraph.stream().allMatch(line -> length(line) <= room);
+            String words = String.join(" ", paragraph).strip().replaceAll(" +", " ");
+            String indentation = " ".repeat(indentation(paragraph.get(0)));
+            description.addAll(fits ? paragraph : filled(indentation, words, room));
+        }
+        return description;
+    }
+
+    /** How many spaces a line begins with. */
+    static int indentation(String line) {
+        return line.length() - line.stripLeading().length();
+    }
+
+    private static boolean isParagraph(String line) {
+        return !line.isEmpty() && !line.startsWith(" ");
+    }
+
+    /** Wraps text after a prefix, with a hanging indent. Words are not split. */
+    static List<String> filled(String prefix, String text, int width) {
+        List<String> rows = new ArrayList<>();
+        StringBuilder row = new StringBuilder(prefix);
+        int room = width - prefix.length();
+        int used = 0;
+        for (String word : text.split(" ")) {
+            if (used > 0 && used + 1 + length(word) > room) {
+                rows.add(row.toString());
+                row.setLength(0);
+                row.append(" ".repeat(prefix.length()));
+                used = 0;
+            }
+            row.append(used == 0 ? "" : " ").append(word);
+            used += (used == 0 ? 0 : 1) + length(word);
+        }
+        rows.add(row.toString());
+        return rows;
+    }
+
+    /** The text with a question mark for everything that is not visible. */
+    static String printable(String text) {
+        StringBuilder out = new StringBuilder();
+        text.codePoints().forEach(c -> out.appendCodePoint(isVisible(c) ? c : '?'));
+        return out.toString();
+    }
+
+    /** Sanitises and truncates a divergence's text for the file format. */
+    public static Divergence clean(Divergence d) {
+        List<Difference> differences = d.differences().stream()
+                .map(x -> new Difference(column(x.path(), PATH), column(x.spec(), SIDE), column(x.impl(), SIDE)))
+                .toList();
+        return new Divergence(d.failure(), d.step(), differences, List.copyOf(d.broken()));
+    }
+
+    /** Sanitises a column. Truncated text ends with its length and hash, to stay distinguishable. */
+    private static String column(String text, int longest) {
+        String ascii =
+                text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
+        String whole = ascii.isEmpty() ? "empty" : ascii;
+        if (isColumn(whole, longest)) {
+            return whole;
+        }
+        String end = String.format(Locale.ROOT, "... (%d characters, %08x)", whole.length(), whole.hashCode());
+        return whole.substring(0, longest - end.length()).strip() + end;
+    }
+}

@@ -1,0 +1,71 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.adi.Adi;
+import dev.pagetwin.impl.arch.adi.AdiRepaired;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.Reclaim;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Errno;
+import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * SPARC ADI (Application Data Integrity) tag handling across swap.
+ *
+ * @param name the variant: as merged, with its author's proposed fix, or fully fixed
+ * @param hooks creates the architecture hooks
+ * @param paths creates the core mm code
+ */
+public record AdiDesign(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
+    /** As merged in 2018, up to Linux 5.17: the swap count leaks if {@code arch_unmap_one()} fails. */
+    public static final Design POSTED =
+            new AdiDesign("adi", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected void undoSwapDuplicate(int slot) {}
+            }));
+
+    /** With the fixes that the review calls for. */
+    public static final Design REPAIRED = new AdiDesign("adi-repaired", AdiRepaired::new, Paths.REFERENCE);
+
+    /**
+     * As merged, with the author's proposal from the review: try to clear PG_anon_exclusive before saving the tags. A
+     * failed save does not set the flag again.
+     */
+    public static final Design CHECK_FIRST =
+            new AdiDesign("adi-check-first", Adi::new, Paths.REFERENCE.with(Reclaim.class, k -> new Reclaim(k) {
+                @Override
+                protected @Nullable Errno saveAndShare(
+                        int mm, int va, long pte, int pfn, int slot, boolean tagallocFails) {
+                    if (!tryShare(pfn)) {
+                        undoSwapDuplicateForPin(slot);
+                        return Errno.EBUSY;
+                    }
+                    if (!save(mm, va, pte, pfn, slot, tagallocFails)) {
+                        undoSwapDuplicate(slot);
+                        return Errno.ENOMEM;
+                    }
+                    return null;
+                }
+            }));
+
+    @Override
+    public Profile profile(Profile profile) {
+        return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), true);
+    }
+
+    /** ADI indexes saved tags by virtual address. */
+    @Override
+    public boolean savesTagsBySlot() {
+        return false;
+    }
+
+    @Override
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds, hooks.get(), paths);
+    }
+}

@@ -1,0 +1,64 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.contpte.ContpteTables;
+import dev.pagetwin.impl.arch.contpte.ContpteV2;
+import dev.pagetwin.impl.arch.contpte.PerPageTables;
+import dev.pagetwin.impl.mm.PageTables;
+import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.Zap;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.VpnNo;
+import dev.pagetwin.spec.id.ZapReason;
+import java.util.function.Function;
+
+/**
+ * Current arm64 MTE with contpte behind the page table accessors. Unless the bounds say otherwise, a contpte block is
+ * as large as the largest folio.
+ *
+ * @param name the variant's name, which seeded bugs keep
+ * @param paths creates the core mm code
+ */
+public record ContpteDesign(String name, Paths paths) implements Design {
+    /** contpte as merged: transparent to core mm. */
+    public static final ContpteDesign MERGED = on("mte-contpte", k -> new ContpteTables(k.geometry, k.frames, k.arch));
+
+    /** Version 2 of the contpte patch series. */
+    public static final ContpteDesign V2 = on("contpte-v2", k -> new ContpteV2(k.geometry, k.frames, k.arch))
+            .with(Zap.class, k -> new Zap(k) {
+                @Override
+                protected void clear(int mm, @VpnNo int va, ZapReason reason) {
+                    if (reason == ZapReason.EXIT && k.mms.tables() instanceof ContpteV2 tables) {
+                        tables.clearFull(mm, va);
+                    } else {
+                        super.clear(mm, va, reason);
+                    }
+                }
+            });
+
+    /** contpte without PTE batching in core mm: correct but slow. */
+    public static final ContpteDesign PER_PAGE =
+            on("contpte-per-page", k -> new PerPageTables(k.geometry, k.frames, k.arch));
+
+    private static ContpteDesign on(String name, Function<Core, PageTables> tables) {
+        return new ContpteDesign(name, Paths.REFERENCE.with(PageTables.class, tables));
+    }
+
+    /** A copy with one kernel component replaced. */
+    public <P extends Object> ContpteDesign with(Class<P> part, Function<Core, ? extends P> other) {
+        return new ContpteDesign(name, paths.with(part, other));
+    }
+
+    /** The contiguous bits are extra state. */
+    @Override
+    public boolean savesTagsBySlot() {
+        return false;
+    }
+
+    @Override
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds.withCont(bounds.contPtes()), Reference.hooks(bounds.profile()), paths);
+    }
+}

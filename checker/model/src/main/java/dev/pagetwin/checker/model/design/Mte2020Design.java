@@ -1,0 +1,94 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.mte.Mte2020;
+import dev.pagetwin.impl.arch.mte.MteCached;
+import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.impl.path.SwapIn;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.SaveAt;
+import java.util.function.Supplier;
+
+/**
+ * The original 2020 arm64 MTE swap patch series, and the variants discussed in its review.
+ *
+ * @param hooks creates the architecture hooks
+ * @param paths creates the core mm code
+ */
+public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths) implements Design {
+    /** As posted, in a kernel that sets the PTE before {@code swap_free()}. */
+    public static final Design POSTED = new Mte2020Design("mte-2020", Mte2020::new, Paths.REFERENCE);
+
+    /** As posted, but sets PG_mte_tagged after writing the tags, so that this bug does not mask others. */
+    public static final Design FLAG_LAST = new Mte2020Design("mte-2020-flag-last", FlagLast::new, Paths.REFERENCE);
+
+    /** As posted, but sets PG_mte_tagged last and restores tags only once. */
+    public static final Design FIXED = new Mte2020Design("mte-2020-fixed", RestoredOnce::new, Paths.REFERENCE);
+
+    /** As in Linux 6.1.20 to 6.1.51: tags are restored once, but the swap slot is freed first. */
+    public static final Design IMPLICIT =
+            new Mte2020Design("mte-implicit", RestoredOnce::new, Paths.REFERENCE.with(SwapIn.class, FreedFirst::new));
+
+    /** Restores tags while the page is in the swap cache. */
+    public static final Design CACHED = new Mte2020Design("mte-cached", MteCached::new, Paths.REFERENCE);
+
+    /** Like {@link #CACHED}, without a hook for clean pages dropped from the swap cache. */
+    public static final Design CACHED_ONLY = new Mte2020Design("mte-cached-unhooked", Unhooked::new, Paths.REFERENCE);
+
+    @Override
+    public Profile profile(Profile profile) {
+        return new Profile(SaveAt.WRITEBACK, profile.slotCache(), profile.device());
+    }
+
+    /** A swap cache page may be tagged before it is mapped, which is extra state. */
+    @Override
+    public boolean savesTagsBySlot() {
+        return false;
+    }
+
+    @Override
+    public Kernel boot(Bounds bounds) {
+        return Reference.boot(bounds, hooks.get(), paths);
+    }
+
+    private static class FlagLast extends Mte2020 {
+        @Override
+        protected void flag(int pfn, Runnable tags) {
+            tags.run();
+            env().setTagged(pfn);
+        }
+    }
+
+    private static final class RestoredOnce extends FlagLast {
+        @Override
+        protected boolean restoresTwice() {
+            return false;
+        }
+    }
+
+    /** Since 5.18, {@code do_swap_page()} frees the slot before it sets the PTE; no read holds the slot. */
+    private static final class FreedFirst extends SwapIn {
+        FreedFirst(Core k) {
+            super(k);
+        }
+
+        @Override
+        protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass) {
+            restore(slot, pfn, bypass);
+            swapFree(slot);
+            if (bypass) {
+                unclaim(slot);
+            }
+            install(mm, va, slot, pfn);
+        }
+    }
+
+    private static final class Unhooked extends MteCached {
+        @Override
+        public void swapCacheDropped(int pfn, int slot) {}
+    }
+}

@@ -1,0 +1,73 @@
+package dev.pagetwin.checker.model.design;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.TagRegion;
+import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
+import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.path.Core;
+import dev.pagetwin.impl.path.Paths;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.function.Function;
+
+/**
+ * Current arm64 MTE, or a variant of it. The {@link Profile} selects whether tags are saved at writeback or unmap.
+ *
+ * @param name the design's name, which seeded bugs keep
+ * @param hooks creates the architecture hooks
+ * @param paths creates the core mm code
+ */
+public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths paths) implements Design {
+    /** The design that agrees with the specification. */
+    public static final Reference MTE = new Reference("mte", Reference::hooks, Paths.REFERENCE);
+
+    /** A copy with one kernel component replaced. */
+    public <P extends Object> Reference with(Class<P> part, Function<Core, ? extends P> other) {
+        return new Reference(name, hooks, paths.with(part, other));
+    }
+
+    @Override
+    public Kernel boot(Bounds bounds) {
+        return boot(bounds, hooks.apply(bounds.profile()), paths);
+    }
+
+    /** The reference's architecture hooks for a swap configuration. */
+    public static ArchHooks hooks(Profile profile) {
+        return switch (profile.save()) {
+            case WRITEBACK -> new MteSwapTags();
+            case UNMAP -> new MteSaveAtUnmap(profile.scrub());
+        };
+    }
+
+    /** Boots a model kernel with these architecture hooks and this core mm code. */
+    public static Kernel boot(Bounds bounds, ArchHooks hooks, Paths paths) {
+        Profile profile = bounds.profile();
+        Tuning tuning = new Tuning(
+                profile.slotCache(),
+                profile.device() == Device.SYNC,
+                Tuning.Claim.valueOf(profile.claim().name()));
+        Geometry geometry = new Geometry(
+                bounds.mms(),
+                bounds.vas(),
+                bounds.pages(),
+                bounds.slots(),
+                bounds.granules(),
+                bounds.offsets(),
+                bounds.order(),
+                bounds.devices(),
+                Math.max(1, bounds.cont()),
+                bounds.regions().stream().map(Reference::region).toList());
+        return new Kernel(geometry, tuning, hooks, paths);
+    }
+
+    /** The region in the implementation's type. */
+    public static TagRegion region(Region r) {
+        return new TagRegion(r.memStart(), r.memPages(), r.tagStart(), r.tagPages(), r.blockPages(), r.ratio());
+    }
+}

@@ -1,0 +1,2 @@
+/** Tag management designs: the reference, its variants and user-supplied classes. */
+package dev.pagetwin.checker.model.design;

@@ -1,0 +1,219 @@
+package dev.pagetwin.checker.model.html;
+
+import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.html.Templates;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.Lane;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Renders a counterexample as a self-contained HTML report, readable offline and without JavaScript. The script adds
+ * stepping, driven by the embedded JSON.
+ */
+public final class CexPage {
+    /** The number of final steps in the static HTML; the script renders earlier ones. */
+    static final int WINDOW = 80;
+
+    private final CexReportData report;
+    private final Counterexample cex;
+    private final int last;
+    private final int first;
+
+    private CexPage(CexReportData report) {
+        this.report = report;
+        this.cex = report.cex();
+        this.last = report.steps();
+        this.first = Math.max(1, last - WINDOW + 1);
+    }
+
+    /** Renders the HTML report. Deterministic. */
+    public static String of(CexReportData report) {
+        return Templates.page(CexPage.class, "cex", new CexPage(report).model(), "cex.js");
+    }
+
+    private Map<String, Object> model() {
+        Map<String, Object> model = new HashMap<>();
+        model.put("title", cex.title());
+        model.put("id", cex.id());
+        model.put("verdict", verdict());
+        model.put("differences", cex.divergence().differences());
+        model.put("why", cex.why());
+        model.put("description", paragraphs());
+        model.put("again", again());
+        model.put("about", CexText.about(cex).entrySet());
+        model.put("found", report.found().stream().map(OpText::of).toList());
+        model.put("removed", report.found().isEmpty() ? "" : removed());
+        model.put("minimal", cex.minimal().text());
+        model.put("last", last);
+        model.put("first", first);
+        model.put("cut", first > 1);
+        model.put(
+                "history",
+                report.history().stream().filter(one -> one.step() >= first).toList());
+        model.put("involved", String.join(", ", History.involved(cex)));
+        model.put("steps", steps());
+        model.put("lanes", lanes());
+        model.put("changed", parts(true));
+        model.put("unchanged", parts(false));
+        model.put("whole", report.states().whole());
+        List<List<EnabledOps>> enabled = report.possible();
+        model.put("enabled", enabled.isEmpty() ? List.of() : enabled.get(enabled.size() - 1));
+        model.put("counted", !report.possible().isEmpty());
+        model.put("most", EnabledOps.MAX);
+        model.put("properties", properties());
+        model.put("unexercised", report.unexercised());
+        model.put("graph", StateGraph.of(cex, report.recording()).svg());
+        model.put("data", Templates.data(CexReportJson.of(report)));
+        return model;
+    }
+
+    private String verdict() {
+        Divergence end = cex.divergence();
+        String what = end.failure() == FailureClass.INVARIANT ? " an invariant at step " : " at step ";
+        String breaks = end.broken().isEmpty() ? "" : " and breaks " + String.join(", ", end.broken());
+        return "It " + end.failure().verdict() + what + end.step() + breaks;
+    }
+
+    /** A warning if the replay differs from the recorded failure; otherwise empty. */
+    private String again() {
+        Divergence now = report.recording().divergence();
+        if (CexReportJson.matchesRecording(cex, report.recording())) {
+            return "";
+        }
+        return "On replay, " + (now == null ? "the implementation matches the specification" : "it " + now.summary())
+                + ".";
+    }
+
+    // ---- steps and timelines
+
+    private List<Map<String, Object>> steps() {
+        List<Map<String, Object>> rows = new ArrayList<>();
+        for (int step = first; step <= last; step++) {
+            Counterexample.Step taken = cex.steps().get(step - 1);
+            Map<String, Object> row = new HashMap<>();
+            row.put("n", step);
+            row.put("op", Ops.kindOf(taken.op()).name());
+            row.put("args", OpText.args(taken.op()));
+            row.put("result", taken.result().text());
+            row.put("impl", step == last ? cex.divergence().implResult("") : "");
+            rows.add(row);
+        }
+        return rows;
+    }
+
+    private List<Map<String, Object>> lanes() {
+        List<Map<String, Object>> rows = new ArrayList<>();
+        for (Lane lane : report.lanes()) {
+            Map<Integer, Lane.Change> changes = new LinkedHashMap<>();
+            lane.changes().forEach(change -> changes.put(change.step(), change));
+            List<Map<String, Object>> cells = new ArrayList<>();
+            int gap = 0;
+            for (int step = first; step <= last; step++) {
+                Lane.Change change = changes.get(step);
+                if (change == null) {
+                    gap++;
+                    continue;
+                }
+                gap(gap, cells);
+                gap = 0;
+                cells.add(Map.of("gap", false, "attributes", change.attributes()));
+            }
+            gap(gap, cells);
+            rows.add(Map.of("name", lane.name(), "kind", lane.kind().words(), "cells", cells));
+        }
+        return rows;
+    }
+
+    private static void gap(int columns, List<Map<String, Object>> cells) {
+        if (columns > 0) {
+            cells.add(Map.of("gap", true, "span", columns));
+        }
+    }
+
+    // ---- the last step's state
+
+    /** The state fields that changed or differ at the last step, or all others. */
+    private List<Map<String, Object>> parts(boolean changed) {
+        States.StepState now = report.states().stepStates().get(last);
+        States.StepState before = report.states().stepStates().get(Math.max(0, last - 1));
+        List<Map<String, Object>> rows = new ArrayList<>();
+        for (String path : report.states().paths()) {
+            Map<String, String> other = now.impl();
+            String spec = now.spec().get(path);
+            String impl = other == null ? "cannot be read" : other.get(path);
+            boolean split = !Objects.equals(spec, impl);
+            boolean moved = !Objects.equals(before.spec().get(path), spec);
+            boolean there = spec != null || (other != null && impl != null);
+            if (there && changed == (split || moved)) {
+                Map<String, Object> row = new HashMap<>();
+                row.put("path", path);
+                row.put("before", orNone(before.spec().get(path)));
+                row.put("spec", orNone(spec));
+                row.put("impl", split ? orNone(impl) : "the same");
+                row.put("word", now.words().getOrDefault(path, ""));
+                row.put("split", split);
+                row.put("moved", moved);
+                rows.add(row);
+            }
+        }
+        return rows;
+    }
+
+    private static String orNone(@Nullable String text) {
+        return text == null ? "none" : text;
+    }
+
+    // ---- enabled operations and property results
+
+    private List<Map<String, Object>> properties() {
+        List<Map<String, Object>> rows = new ArrayList<>();
+        for (Marks row : report.exercised()) {
+            List<Map<String, Object>> marks = new ArrayList<>();
+            for (Marks.Mark mark : row.marks().subList(first, last + 1)) {
+                marks.add(Map.of("sign", mark.shown, "class", mark.name().toLowerCase(Locale.ROOT)));
+            }
+            rows.add(Map.of("property", row, "marks", marks));
+        }
+        return rows;
+    }
+
+    /** Joins consecutive description lines into paragraphs. */
+    private List<String> paragraphs() {
+        String text = cex.description().stream().map(String::strip).collect(Collectors.joining("\n"));
+        return List.of(text.strip().replaceAll("(?<=.)\n(?=.)", " ").split("\n+"));
+    }
+
+    /** Lists how many operations of each kind shrinking removed. */
+    private String removed() {
+        Map<String, Integer> counts = new TreeMap<>();
+        report.found().forEach(op -> counts.merge(Ops.kindOf(op).name(), 1, Integer::sum));
+        cex.ops().forEach(op -> counts.merge(Ops.kindOf(op).name(), -1, Integer::sum));
+        return counts.entrySet().stream()
+                .filter(e -> e.getValue() > 0)
+                .map(e -> e.getValue() + " " + e.getKey())
+                .collect(Collectors.joining(", "));
+    }
+
+    /** The link from a run's report to that of a counterexample in the same directory. */
+    public static RunPage.Found link(Counterexample cex) {
+        Divergence divergence = cex.divergence();
+        String breaks =
+                divergence.broken().isEmpty() ? divergence.failure().verdict() : String.join(", ", divergence.broken());
+        return new RunPage.Found(
+                cex.id() + ".html", cex.id(), cex.title(), cex.steps().size(), breaks);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.model.html;
+
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.report.Lane;
+import dev.pagetwin.checker.model.report.Lanes;
+import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The data behind a counterexample's HTML report.
+ *
+ * @param cex the counterexample
+ * @param recording its recorded replay
+ * @param found the operations before shrinking; empty if unknown
+ * @param lanes the timeline of each object that changed
+ * @param history the history of the objects involved in the divergence
+ * @param marks the status of each property after each step
+ * @param states the specification's and implementation's states, by field
+ * @param possibleFrom the first step covered by {@code possible}
+ * @param possible the operations enabled before each step from there on
+ */
+public record CexReportData(
+        Counterexample cex,
+        RecordedRun recording,
+        List<Op> found,
+        List<Lane> lanes,
+        List<History.Sentence> history,
+        List<Marks> marks,
+        States states,
+        int possibleFrom,
+        List<List<EnabledOps>> possible) {
+    /** The number of final steps for which enabled operations are computed. */
+    private static final int LAST = 60;
+
+    /** Collects the report data of a replay. */
+    public static CexReportData of(Counterexample cex, RecordedRun recording) {
+        return of(cex, recording, List.of());
+    }
+
+    /** Collects the report data of a replay, including the operations before shrinking. */
+    public static CexReportData of(Counterexample cex, RecordedRun recording, List<Op> found) {
+        List<Lane> lanes = Lanes.of(recording);
+        List<List<Op>> alphabet = EnabledOps.alphabet(cex);
+        int steps = recording.frames().size() - 1;
+        int from = alphabet.isEmpty() ? steps + 1 : Math.max(1, steps - LAST + 1);
+        List<List<EnabledOps>> possible = new ArrayList<>();
+        for (int step = from; step <= steps; step++) {
+            possible.add(EnabledOps.in(recording.frames().get(step - 1).spec().machine(), alphabet));
+        }
+        return new CexReportData(
+                cex,
+                recording,
+                List.copyOf(found),
+                lanes,
+                History.of(cex, lanes),
+                Marks.of(recording),
+                States.of(recording),
+                from,
+                possible);
+    }
+
+    /** The properties whose precondition was met at least once. */
+    List<Marks> exercised() {
+        return marks.stream().filter(row -> !row.unexercised()).toList();
+    }
+
+    /** The names of the properties whose precondition was never met. */
+    String unexercised() {
+        return marks.stream().filter(Marks::unexercised).map(Marks::name).collect(Collectors.joining(", "));
+    }
+
+    /** How many steps were taken. */
+    int steps() {
+        return recording.frames().size() - 1;
+    }
+}

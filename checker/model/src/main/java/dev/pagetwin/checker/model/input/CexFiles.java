@@ -1,0 +1,147 @@
+package dev.pagetwin.checker.model.input;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.CexException;
+import dev.pagetwin.checker.model.cex.CexFile;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Reads and writes counterexample files. */
+public final class CexFiles {
+    private CexFiles() {}
+
+    /** Reads a file, or standard input for {@code -}. */
+    public static CexFile read(Path file) {
+        return input(file).steps();
+    }
+
+    /** The bytes of a counterexample in either format. Standard input can be read only once. */
+    public record Input(String name, byte[] bytes) {
+
+        /** The step-level counterexample. */
+        public CexFile steps() {
+            try {
+                return new CexFile(name, new String(bytes, StandardCharsets.UTF_8), Counterexamples.parse(name, bytes));
+            } catch (CexException e) {
+                throw new BadInput(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /** Like {@link #read}, without parsing. */
+    public static Input input(Path file) {
+        if (Files.isDirectory(file)) {
+            throw new BadInput(file + ": found a directory, expected a counterexample file");
+        }
+        try {
+            if (file.toString().equals("-")) {
+                return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+            Path path = named(file);
+            try (InputStream in = Files.newInputStream(path)) {
+                return new Input(path.toString(), in.readNBytes(Counterexamples.MAX_BYTES + 1));
+            }
+        } catch (NoSuchFileException e) {
+            String name = file.toString();
+            throw name.matches("[a-z0-9-]+")
+                    ? BadInput.unknown(
+                            "FILE",
+                            name,
+                            "a file or the name of a bug",
+                            SeededBugs.ALL.stream().map(SeededBug::id).toList(),
+                            "list bugs")
+                    : new BadInput(file + ": cannot be read, " + Output.reason(e));
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
+        }
+    }
+
+    /** Replaces a file atomically. */
+    public static void write(Path file, Counterexample cex) {
+        try {
+            Counterexamples.save(file, cex);
+        } catch (IOException e) {
+            throw new BadInput(file + ": cannot be written, " + Output.reason(e));
+        }
+    }
+
+    /** Throws {@link BadInput} for the file unless {@code wrong} is null. */
+    public static void check(CexFile file, @Nullable String wrong) {
+        if (wrong != null) {
+            throw new BadInput(file.name() + ": " + wrong);
+        }
+    }
+
+    /** Expands arguments to files; directories are searched recursively. */
+    public static List<Path> files(List<Path> arguments) {
+        List<Path> files = new ArrayList<>();
+        for (Path each : arguments) {
+            Path argument = named(each);
+            if (Files.isDirectory(argument)) {
+                files.addAll(below(argument));
+            } else {
+                files.add(argument);
+            }
+        }
+        return files.stream().distinct().toList();
+    }
+
+    /** Resolves an argument as an existing path, a seeded bug's name or a committed file, in that order. */
+    public static Path named(Path argument) {
+        if (Files.exists(argument)) {
+            return argument;
+        }
+        SeededBug bug = SeededBugs.named(argument.toString());
+        if (bug != null) {
+            Path here = Path.of("").toAbsolutePath();
+            return bug.file().startsWith(here) ? here.relativize(bug.file()) : bug.file();
+        }
+        Path committed = Counterexamples.directory();
+        boolean below = argument.getNameCount() > 1 && argument.startsWith("counterexamples");
+        Path there = below
+                ? committed.resolve(argument.subpath(1, argument.getNameCount()).toString())
+                : committed;
+        return (below || argument.equals(Path.of("counterexamples"))) && Files.exists(there) ? there : argument;
+    }
+
+    /** Every counterexample below a directory, in order; at least one. */
+    public static List<Path> below(Path directory) {
+        return below(directory, Counterexamples.ENDING);
+    }
+
+    /** The same for the files with another ending. */
+    public static List<Path> below(Path directory, String ending) {
+        if (!Files.isDirectory(directory)) {
+            String found = Files.exists(directory) ? "a file" : "nothing";
+            throw new BadInput(directory + ": found " + found + ", expected a directory of counterexamples");
+        }
+        try (Stream<Path> all = Files.walk(directory)) {
+            List<Path> files = all.filter(file -> file.toString().endsWith(ending))
+                    .filter(Files::isRegularFile)
+                    .sorted()
+                    .toList();
+            if (files.isEmpty()) {
+                throw new BadInput(directory + ": found no " + ending + " file, expected at least one");
+            }
+            return files;
+        } catch (IOException e) {
+            throw new BadInput(directory + ": cannot be read, " + Output.reason(e));
+        } catch (UncheckedIOException e) {
+            throw new BadInput(directory + ": cannot be read, " + Output.reason(new IOException(e.getCause())));
+        }
+    }
+}

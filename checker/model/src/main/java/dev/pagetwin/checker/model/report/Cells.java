@@ -1,0 +1,189 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.TagState;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Destination;
+import dev.pagetwin.spec.state.FileEntry;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.Page;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Slot;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Tags;
+import dev.pagetwin.spec.state.Vma;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Describes a state as a list of independent attributes for each object (mm, PTE, page, swap slot). The record of
+ * user-space stores is omitted.
+ */
+final class Cells {
+    /** Tags of more granules than this are run-length encoded. */
+    private static final int GRANULES = 16;
+
+    private final Map<String, List<String>> cells = new LinkedHashMap<>();
+
+    private Cells() {}
+
+    /** The attributes by object name. All states with the same bounds have the same keys and order. */
+    static Map<String, List<String>> of(RecordedRun.Side side) {
+        Cells out = new Cells();
+        Machine m = side.machine();
+        for (var mm : m.bounds().mmIds()) {
+            Mm space = m.mms().get(mm);
+            out.put(mm.symbol(), space == null ? "does not exist" : "exists");
+            out.put(mm + " call", space == null ? "none" : ValueText.text(space.call()));
+            for (var va : m.bounds().vaIds()) {
+                Vma vma = space == null ? null : space.vmas().get(va);
+                out.put(
+                        mm + " " + va,
+                        vma(vma),
+                        entry(space == null ? null : space.ptes().get(va))
+                                + (space == null || space.leafOf(va) == null ? "" : " PMD-mapped"),
+                        pin(space == null ? null : space.pins().get(va)));
+            }
+        }
+        m.pages().forEach((pfn, page) -> out.page(pfn.symbol(), page, m.folios().get(pfn)));
+        m.slots().forEach((id, slot) -> out.put(id.symbol(), ValueText.text(slot.state()), expected(slot)));
+        for (var offset : m.bounds().offsetIds()) {
+            out.put(offset.symbol(), entry(m.file().entries().get(offset)));
+        }
+        m.devices().forEach((id, device) -> {
+            String number = m.bounds().devices() == 1 ? "" : " " + id;
+            out.put("swap device" + number, ValueText.text(device));
+        });
+        out.put("leaked tag storage", ValueText.text(side.accounting().leakedTags()));
+        return out.cells;
+    }
+
+    /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
+    static Map<String, List<String>> counters(RecordedRun.Side side) {
+        Cells out = new Cells();
+        side.accounting().references().forEach((pfn, n) -> out.put(pfn + " refcount", n.toString()));
+        side.accounting().mappings().forEach((pfn, n) -> out.put(pfn + " mapcount", n.toString()));
+        side.accounting().users().forEach((slot, n) -> out.put(slot + " swap count", n.toString()));
+        return out.cells;
+    }
+
+    private void put(String lane, String... attributes) {
+        cells.put(lane, List.of(attributes));
+    }
+
+    private static String vma(@Nullable Vma vma) {
+        if (vma == null) {
+            return "no VMA";
+        }
+        String of = vma.offset() == null ? "" : " of " + vma.offset();
+        return "VMA " + ValueText.text(vma.prot()) + (vma.mte() ? " mte" : "") + (vma.locked() ? " locked" : "") + of;
+    }
+
+    private static String entry(@Nullable FileEntry entry) {
+        if (entry instanceof FileEntry.Resident r) {
+            return "-> " + r.page();
+        }
+        return entry instanceof FileEntry.Swapped s ? "-> swap " + s.slot() : "hole";
+    }
+
+    private static String age(AccessFlag age) {
+        return switch (age) {
+            case YOUNG -> "";
+            case OLD -> " old";
+            case UNKNOWN -> " old or young";
+        };
+    }
+
+    private static String entry(@Nullable Pte pte) {
+        if (pte instanceof Pte.Present p) {
+            String flags = (p.tagged() ? " tagged" : "") + (p.dirty() ? " dirty" : "");
+            return "-> " + p.page() + " " + ValueText.text(p.prot()) + flags + age(p.age());
+        }
+        if (pte instanceof Pte.Zero z) {
+            return "-> the zero page " + ValueText.text(z.prot()) + (z.tagged() ? " tagged" : "");
+        }
+        if (pte instanceof Pte.Migration e) {
+            String kind = e.writable() ? " rw" : e.exclusive() ? " ro exclusive" : " ro";
+            return "-> " + e.page() + " migrating" + kind + (e.dirty() ? " dirty" : "");
+        }
+        return pte instanceof Pte.Swap s ? "-> swap " + s.slot() + (s.exclusive() ? " exclusive" : "") : "no PTE";
+    }
+
+    private static String pin(@Nullable PinnedPage pin) {
+        if (pin == null) {
+            return "not pinned";
+        }
+        return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
+    }
+
+    private void page(String lane, Page page, @Nullable Folio folio) {
+        SlotId slot = folio == null ? null : folio.slot();
+        put(
+                lane,
+                folio == null ? "free" : "allocated",
+                page.exclusive() ? "exclusive" : "not exclusive",
+                "data " + Integer.toHexString(page.data()),
+                tags(page),
+                slot == null ? "not in swap cache" : "in swap cache at " + slot,
+                lock(folio == null ? FolioLock.NONE : folio.lock()),
+                to(folio == null ? null : folio.to()),
+                folio != null && folio.dirty() ? "dirty" : "clean",
+                folio != null && folio.writeback() ? "under writeback" : "not under writeback",
+                folio != null && folio.lazyFree() ? "lazyfree" : "not lazyfree",
+                folio != null && folio.ksm() ? "merged" : "not merged");
+    }
+
+    private static String lock(FolioLock lock) {
+        return switch (lock) {
+            case NONE -> "unlocked";
+            case RECLAIM -> "locked";
+            case MIGRATION -> "locked to migrate";
+            case DESTINATION -> "locked as a destination";
+            case PAGEOUT -> "locked to page out";
+            case COLLAPSE -> "locked to collapse";
+            case OFFLINE -> "offline";
+        };
+    }
+
+    private static String to(@Nullable Destination to) {
+        return to == null ? "no destination" : (to.moved() ? "moved to " : "copied to ") + to.page();
+    }
+
+    private static String expected(Slot slot) {
+        Page expected = slot.expected();
+        boolean nothing = expected.data() == 0 && expected.tagState() == TagState.UNTAGGED;
+        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(expected.data()) + ", " + tags(expected);
+    }
+
+    private static String tags(Page page) {
+        return switch (page.tagState()) {
+            case UNTAGGED -> "untagged";
+            case LOCKED -> "tags being written";
+            case TAGGED -> "tags " + digits(page.tags());
+        };
+    }
+
+    /** One digit per granule, run-length encoded if long: {@code 0*255 a}. */
+    private static String digits(Tags tags) {
+        String text = tags.toString();
+        if (tags.granules() <= GRANULES) {
+            return text;
+        }
+        StringBuilder runs = new StringBuilder();
+        for (int from = 0; from < text.length(); ) {
+            int to = from;
+            while (to < text.length() && text.charAt(to) == text.charAt(from)) {
+                to++;
+            }
+            runs.append(from == 0 ? "" : " ").append(text.charAt(from)).append(to - from == 1 ? "" : "*" + (to - from));
+            from = to;
+        }
+        return runs.toString();
+    }
+}

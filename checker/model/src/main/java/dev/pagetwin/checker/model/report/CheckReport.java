@@ -1,0 +1,191 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.search.PresetRow;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The results and coverage of a random check. {@code limit} describes the budget,
+ * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
+ */
+public record CheckReport(
+        String design,
+        long seed,
+        String limit,
+        Replayed replayed,
+        List<String> notes,
+        List<PresetRow> presets,
+        Coverage coverage,
+
+        @Nullable Diverged divergence,
+        long nanos,
+        boolean interrupted,
+        List<String> untested) {
+    /** The maximum number of names in a message. */
+    private static final int NAMED = 8;
+
+    /** A shrunk failure and its file name. */
+    public record Diverged(String preset, String file, Counterexample counterexample) {}
+
+    /** The verdict before any baseline is applied. */
+    public Verdict verdict() {
+        if (divergence != null || !replayed.findings().isEmpty()) {
+            return Verdict.FAIL;
+        }
+        boolean all =
+                !interrupted && neverReached().isEmpty() && replayed.uncaught().isEmpty();
+        return all && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    /** The last line: the verdict and why. */
+    public String sentence() {
+        return verdict() + ": " + conclusion();
+    }
+
+    /** The reason for the verdict. */
+    public String conclusion() {
+        return switch (verdict()) {
+            case PASS, REPRODUCED -> holds();
+            case FAIL -> diverges();
+            case INCONCLUSIVE, SKIP -> incomplete();
+        };
+    }
+
+    private String holds() {
+        String bugs = replayed.onTarget() ? replayed.counts() : Phrases.count(replayed.caught(), "bug") + " caught";
+        return Phrases.count(coverage.steps(), "random step") + " in " + Phrases.count(presets.size(), "preset")
+                + " without a divergence, " + bugs;
+    }
+
+    private String diverges() {
+        List<String> reasons = new ArrayList<>();
+        if (divergence != null) {
+            Counterexample cex = divergence.counterexample();
+            String where = design + " in " + divergence.preset();
+            reasons.add(where + " " + cex.divergence().summary() + "; see " + divergence.file());
+        }
+        if (!replayed.findings().isEmpty()) {
+            int lost = replayed.files() - replayed.held();
+            reasons.add(
+                    0,
+                    replayed.onTarget()
+                            ? design + " fails " + Phrases.count(lost, "replayed counterexample")
+                            : Phrases.count(lost, "counterexample")
+                                    + (lost == 1 ? " does not reproduce" : " do not reproduce"));
+        }
+        if (interrupted) {
+            reasons.add("interrupted");
+        }
+        return String.join("; ", reasons);
+    }
+
+    private String incomplete() {
+        if (interrupted) {
+            return "interrupted after " + Phrases.count(replayed.files(), "counterexample") + " and "
+                    + Phrases.count(coverage.steps(), "random step") + ", no divergence so far";
+        }
+        List<String> reasons = new ArrayList<>(untested);
+        List<String> never = neverReached();
+        if (!never.isEmpty()) {
+            reasons.add("not covered within the budget: " + Phrases.first(NAMED, never));
+        }
+        if (!replayed.uncaught().isEmpty()) {
+            reasons.add("bugs without a counterexample: " + Phrases.first(NAMED, replayed.uncaught()));
+        }
+        return String.join("; ", reasons);
+    }
+
+    /**
+     * Enabled operations that never ran and, if all presets were checked, properties whose precondition never held.
+     */
+    public List<String> neverReached() {
+        return neverReached(presets, coverage);
+    }
+
+    /** The same for a search that is still running. */
+    public static List<String> neverReached(List<PresetRow> presets, Coverage coverage) {
+        boolean every = presets.size() == Presets.ALL.size();
+        Set<String> leftIn = every ? Set.of() : leftIn(presets);
+        Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
+            Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
+            return (every || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
+        });
+        return every ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
+    }
+
+    /** The properties whose precondition was never met, in catalogue order. */
+    public List<String> neverMet() {
+        return neverMet(coverage).toList();
+    }
+
+    private static Stream<String> neverMet(Coverage coverage) {
+        Map<String, Long> preconditions = coverage.preconditions();
+        return properties().filter(name -> preconditions.getOrDefault(name, 0L) == 0);
+    }
+
+    /** The operations that the presets enable. */
+    private static Set<String> leftIn(List<PresetRow> presets) {
+        Set<String> kinds = new HashSet<>();
+        for (PresetRow row : presets) {
+            Preset preset = Presets.named(row.preset());
+            if (preset != null) {
+                preset.alphabet().stream()
+                        .flatMap(List::stream)
+                        .forEach(op -> kinds.add(Ops.kindOf(op).name()));
+            }
+        }
+        return kinds;
+    }
+
+    /** The names of all invariants and monitors. */
+    static Stream<String> properties() {
+        return Stream.concat(
+                Invariants.ALL.stream().map(Invariant::name),
+                Monitors.ALL.stream().map(Monitor::name));
+    }
+
+    Coverage.Counts counts(String operation) {
+        return coverage.operations().getOrDefault(operation, new Coverage.Counts());
+    }
+
+    long preconditions(String property) {
+        Map<String, Long> preconditions = coverage.preconditions();
+        return preconditions.getOrDefault(property, 0L);
+    }
+
+    /** One result per preset that did not fail, and one for coverage. */
+    public List<TestResult> tests() {
+        List<TestResult> tests = new ArrayList<>();
+        for (PresetRow row : presets) {
+            if (divergence == null || !divergence.preset().equals(row.preset())) {
+                tests.add(
+                        row.steps() > 0
+                                ? TestResult.of(row.preset(), Verdict.PASS, Phrases.count(row.steps(), "random step"))
+                                : TestResult.of(row.preset(), Verdict.SKIP, "the run ended before this preset"));
+            }
+        }
+        if (divergence == null) {
+            String gaps = incomplete();
+            tests.add(TestResult.of("coverage", gaps.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE, gaps));
+        }
+        return tests;
+    }
+}

@@ -1,0 +1,157 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.search.RaceCoverage;
+import dev.pagetwin.spec.monitor.BlockChange;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** The text report of a check. */
+public final class CheckText {
+    private final CheckReport report;
+    private final List<String> lines = new ArrayList<>();
+
+    private CheckText(CheckReport report) {
+        this.report = report;
+    }
+
+    /** The test scope, its limits and suggested next commands. */
+    public static List<String> summary(CheckReport report) {
+        CheckText text = new CheckText(report);
+        text.compared();
+        text.bugs();
+        if (report.divergence() == null) {
+            text.next();
+        }
+        return text.lines;
+    }
+
+    /** The coverage tables; {@code races} adds the table of races. */
+    public static List<String> tables(CheckReport report, boolean races) {
+        CheckText text = new CheckText(report);
+        text.presets();
+        if (report.divergence() == null) {
+            text.operations();
+            text.properties();
+            text.blocks();
+            text.races(races);
+            List<String> never = report.neverReached();
+            text.say("never reached", never);
+            List<String> unmet = report.neverMet();
+            if (!never.containsAll(unmet)) {
+                text.say("preconditions not met", unmet);
+            }
+        }
+        text.lines.add("");
+        return text.lines;
+    }
+
+    private void compared() {
+        long presets = report.presets().stream().filter(row -> row.runs() > 0).count();
+        say(
+                "compared",
+                "the design " + report.design() + " with the specification, step by step: "
+                        + Phrases.count(report.coverage().steps(), "random step") + " in "
+                        + Phrases.count(presets, "small model") + " (presets), seed " + report.seed()
+                        + String.format(Locale.ROOT, ", %.0f s", report.nanos() / 1e9));
+        if (report.divergence() == null) {
+            say(
+                    "checked",
+                    "after every step, on both sides: data and tags read, pages, PTEs, swap slots, and "
+                            + CheckReport.properties().count() + " properties");
+        }
+        report.notes().forEach(note -> say("note", note));
+    }
+
+    private void next() {
+        say("not covered", "larger models, and kernel code other than the target");
+        lines.add("");
+        say("your kernel", "pagetwin setup, then pagetwin check --kernel 6.12");
+        say("your file", "pagetwin replay FILE.cex [--kernel 6.12]");
+        say("your class", "pagetwin check --design org.example.MyTags --classpath mytags.jar");
+        say("your C", "pagetwin check --source mteswap.c");
+        say("all tables", "pagetwin check --verbose, or --html DIR");
+    }
+
+    private void presets() {
+        Table table = new Table("preset", ">steps", ">runs", ">steps/s");
+        report.presets().stream()
+                .filter(row -> row.runs() > 0)
+                .forEach(row -> table.row(row.preset(), row.steps(), row.runs(), row.perSecond()));
+        add(table);
+    }
+
+    private void operations() {
+        Table table = new Table("operation", ">taken", ">failed", ">rejected", ">for reasons");
+        for (OpKind kind : Ops.KINDS) {
+            Coverage.Counts counts = report.counts(kind.name());
+            table.row(
+                    kind.name(),
+                    counts.taken(),
+                    counts.failed(),
+                    counts.rejections(),
+                    counts.rejected().size());
+        }
+        add(table);
+    }
+
+    private void properties() {
+        Table table = new Table("property", ">precondition met");
+        CheckReport.properties().forEach(name -> table.row(name, report.preconditions(name)));
+        add(table);
+    }
+
+    private void blocks() {
+        if (report.coverage().blocks().isEmpty()) {
+            return;
+        }
+        Table table = new Table("contpte block", ">times");
+        for (BlockChange change : BlockChange.values()) {
+            table.row(change.text(), report.coverage().blocks().getOrDefault(change, 0L));
+        }
+        add(table);
+    }
+
+    private void races(boolean all) {
+        RaceCoverage races = report.coverage().races();
+        lines.addAll(Wrap.words("races  ", RaceCoverageText.summary(races)));
+        if (all) {
+            lines.addAll(RaceCoverageText.lines(races));
+        }
+        lines.add("");
+    }
+
+    private void bugs() {
+        Replayed replayed = report.replayed();
+        if (replayed.onTarget()) {
+            say("replay", replayed.countsAndReasons());
+            return;
+        }
+        say(
+                "bugs caught",
+                replayed.caught() + " of " + replayed.bugs().size() + ", by " + replayed.held() + " of "
+                        + Phrases.count(replayed.files(), "counterexample"));
+        replayed.skips()
+                .forEach((reason, count) -> say("skipped", Phrases.count(count, "counterexample") + ": " + reason));
+    }
+
+    private void say(String heading, List<String> what) {
+        lines.addAll(Wrap.words(heading + "  ", what.isEmpty() ? "none" : String.join(", ", what)));
+    }
+
+    private void say(String heading, String text) {
+        lines.addAll(Wrap.words(heading + " ".repeat(14 - heading.length()), text));
+    }
+
+    private void add(Table table) {
+        lines.addAll(table.lines(Colours.PLAIN));
+        lines.add("");
+    }
+}

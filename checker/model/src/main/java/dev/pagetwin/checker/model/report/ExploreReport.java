@@ -1,0 +1,170 @@
+package dev.pagetwin.checker.model.report;
+
+import com.google.gson.JsonObject;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The results of an exhaustive search. If {@code strict}, every enabled operation must run. {@code found} is a
+ * shortest counterexample, {@code left} lists presets lost to an interrupt, and {@code untested} lists gaps in patch
+ * coverage.
+ */
+public record ExploreReport(
+        String subject,
+        List<String> notes,
+        boolean strict,
+        List<ExplorationResult> rows,
+        @Nullable Counterexample found,
+        @Nullable String file,
+        List<String> left,
+        List<String> untested) {
+
+    /** The verdict before any baseline is applied. */
+    public Verdict verdict() {
+        if (rows.stream().anyMatch(row -> row.failing() != null)) {
+            return Verdict.FAIL;
+        }
+        boolean all = rows.stream()
+                .allMatch(row ->
+                        row.isExhausted() && row.unwanted() == 0 && claimed(row).isEmpty());
+        return all && left.isEmpty() && untested.isEmpty() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    /** Operations that the preset enables but that are unreachable. */
+    private List<String> claimed(ExplorationResult row) {
+        return strict && row.isExhausted() && row.failing() == null ? row.operationsNeverTaken() : List.of();
+    }
+
+    /** The last line. */
+    public String sentence() {
+        return verdict() + ": " + conclusion();
+    }
+
+    /** The reason for the verdict. */
+    public String conclusion() {
+        long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
+        return switch (verdict()) {
+            case PASS, REPRODUCED ->
+                "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
+                        + ", no divergence";
+            case FAIL -> diverges();
+            case INCONCLUSIVE, SKIP -> String.join("; ", limits());
+        };
+    }
+
+    private String diverges() {
+        ExplorationResult last = rows.get(rows.size() - 1);
+        List<?> ops = last.failing();
+        String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
+        String where = last.question().preset().name() + " in " + steps;
+        Counterexample cex = found;
+        return where + (cex == null ? "" : ", " + cex.divergence().summary()) + (file == null ? "" : "; see " + file);
+    }
+
+    private static String limit(ExplorationResult row) {
+        String reason = row.outcome().reason();
+        return reason == null ? "the depth of " + row.question().depth() + " steps was reached" : reason;
+    }
+
+    /** The text report. */
+    public List<String> lines() {
+        return new ExploreText(this).lines();
+    }
+
+    /** The JSON report. */
+    public JsonObject json() {
+        return ExploreJson.of(this);
+    }
+
+    /** Enabled operations, property preconditions and races that no preset reached. */
+    public List<String> neverReached() {
+        List<String> never = new ArrayList<>(neverReached(ExplorationResult::taken));
+        never.addAll(inAll(ExplorationResult::preconditionsNeverMet));
+        never.addAll(inAll(ExplorationResult::racesNeverReached));
+        return never;
+    }
+
+    /** Reasons for rejecting an operation that no preset reached. */
+    public List<String> rejectionsNeverGiven() {
+        return neverReached(ExplorationResult::rejections);
+    }
+
+    /** The number of possible reasons for rejecting an operation. */
+    int rejections() {
+        return sum(ExplorationResult::rejections).size();
+    }
+
+    private List<String> neverReached(Function<ExplorationResult, Map<String, Long>> counts) {
+        return ExplorationResult.withoutCount(sum(counts));
+    }
+
+    private Map<String, Long> sum(Function<ExplorationResult, Map<String, Long>> counts) {
+        Map<String, Long> sum = new TreeMap<>();
+        rows.forEach(row -> counts.apply(row).forEach((name, n) -> sum.merge(name, n, Long::sum)));
+        return sum;
+    }
+
+    /** The names common to all presets. */
+    private List<String> inAll(Function<ExplorationResult, List<String>> names) {
+        List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
+        rows.forEach(row -> common.retainAll(names.apply(row)));
+        return common;
+    }
+
+    /** Coverage counters, summed over all presets. */
+    public Map<String, Long> coverageCounts() {
+        return sum(ExplorationResult::coverageCounts);
+    }
+
+    static long perSecond(long n, ExplorationResult row) {
+        return row.nanos() == 0 ? 0 : Math.round(n * 1e9 / row.nanos());
+    }
+
+    private List<String> limits() {
+        return tests().stream()
+                .filter(test -> test.verdict() == Verdict.INCONCLUSIVE)
+                .map(TestResult::message)
+                .toList();
+    }
+
+    /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
+    public List<TestResult> tests() {
+        List<TestResult> tests = new ArrayList<>();
+        untested.forEach(reason -> tests.add(TestResult.of("patch coverage", Verdict.INCONCLUSIVE, reason)));
+        rows.stream().filter(row -> row.failing() == null || found == null).forEach(row -> tests.add(test(row)));
+        if (!left.isEmpty()) {
+            tests.add(TestResult.of(
+                    "search", Verdict.INCONCLUSIVE, "interrupted before " + Phrases.count(left.size(), "preset")));
+        }
+        return tests;
+    }
+
+    private TestResult test(ExplorationResult row) {
+        String name = row.question().preset().name();
+        if (row.failing() != null) {
+            return TestResult.of(name, Verdict.FAIL, diverges());
+        }
+        List<String> gaps = new ArrayList<>();
+        if (!row.isExhausted()) {
+            gaps.add(limit(row));
+        }
+        if (row.unwanted() > 0) {
+            gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
+        }
+        if (!claimed(row).isEmpty()) {
+            gaps.add("enabled but never run: " + String.join(", ", claimed(row)));
+        }
+        return gaps.isEmpty()
+                ? TestResult.of(name, Verdict.PASS, Phrases.count(row.outcome().distinct(), "state"))
+                : TestResult.of(name, Verdict.INCONCLUSIVE, name + ", " + String.join("; ", gaps));
+    }
+}

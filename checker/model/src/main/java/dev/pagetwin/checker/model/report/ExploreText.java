@@ -1,0 +1,116 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The text report of an exhaustive search. */
+final class ExploreText {
+    private final ExploreReport report;
+
+    ExploreText(ExploreReport report) {
+        this.report = report;
+    }
+
+    List<String> lines() {
+        List<String> lines = new ArrayList<>(Wrap.words("", report.subject()));
+        report.notes().forEach(note -> lines.addAll(Wrap.words("", note)));
+        lines.add("");
+        lines.addAll(explored());
+        lines.add("");
+        report.rows().forEach(row -> lines.addAll(steps(row)));
+        if (report.verdict() != Verdict.FAIL) {
+            lines.addAll(missed());
+            lines.add("");
+            lines.addAll(Wrap.words("never reached  ", list(report.neverReached())));
+            int all = report.rejections();
+            int given = all - report.rejectionsNeverGiven().size();
+            lines.addAll(Wrap.words("rejections given  ", given + " of " + all));
+            lines.addAll(Wrap.words("rejections never given  ", list(report.rejectionsNeverGiven())));
+            lines.addAll(Wrap.words("arguments never taken  ", arguments()));
+        }
+        return lines;
+    }
+
+    private static String list(List<String> names) {
+        return names.isEmpty() ? "none" : String.join(", ", names);
+    }
+
+    private List<String> explored() {
+        Table table = new Table(
+                "preset",
+                "result",
+                ">states",
+                ">transitions",
+                ">depth",
+                ">stuck",
+                ">states/s",
+                ">transitions/s",
+                ">bytes/state",
+                ">collision odds");
+        for (ExplorationResult row : report.rows()) {
+            SearchResult outcome = row.outcome();
+            table.row(
+                    row.question().preset().name(),
+                    row.isExhausted() ? "exhausted" : row.failing() != null ? "FAIL" : "limit",
+                    outcome.distinct(),
+                    outcome.transitions(),
+                    row.depth(),
+                    row.stuck(),
+                    ExploreReport.perSecond(outcome.distinct(), row),
+                    ExploreReport.perSecond(outcome.transitions(), row),
+                    row.bytes() / Math.max(1, outcome.distinct()),
+                    odds(outcome.collisionOdds()));
+        }
+        return table.lines(Colours.PLAIN);
+    }
+
+    /** Coverage gaps per preset. */
+    private List<String> missed() {
+        Table table =
+                new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
+        for (ExplorationResult row : report.rows()) {
+            table.row(
+                    row.question().preset().name(),
+                    row.operationsNeverTaken().size(),
+                    row.argumentsNeverTaken().size(),
+                    row.preconditionsNeverMet().size(),
+                    row.racesNeverReached().size(),
+                    row.rejectionsNeverGiven().size());
+        }
+        return table.lines(Colours.PLAIN);
+    }
+
+    private String arguments() {
+        String all = report.rows().stream()
+                .filter(row -> !row.argumentsNeverTaken().isEmpty())
+                .map(row -> row.question().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
+                .collect(Collectors.joining("; "));
+        return all.isEmpty() ? "none" : all;
+    }
+
+    /** The trace of a violation in the specification itself, which has no counterexample file. */
+    private static List<String> steps(ExplorationResult row) {
+        List<String> lines = new ArrayList<>();
+        List<Op> failing = row.failing();
+        SearchResult.Violation violation = row.outcome().violation();
+        if (failing != null && violation != null && row.question().design() == null) {
+            lines.add(violation.property());
+            failing.forEach(op -> lines.add("  " + OpText.of(op)));
+        }
+        return lines;
+    }
+
+    private static String odds(double collision) {
+        return collision == 0 ? "exact" : String.format(Locale.ROOT, "%.0e", collision);
+    }
+}

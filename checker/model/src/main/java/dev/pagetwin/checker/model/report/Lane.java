@@ -1,0 +1,35 @@
+package dev.pagetwin.checker.model.report;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The timeline of one object, such as a PTE, page or swap slot.
+ *
+ * @param kind the type of object
+ * @param name its name, such as {@code A v0}
+ * @param changes its changes in step order; at least one
+ */
+public record Lane(LaneKind kind, String name, List<Change> changes) {
+    /** The attributes that changed at a step. */
+    public record Change(int step, List<Attribute> attributes) {
+        /** The change as one line. */
+        public String text() {
+            return attributes.stream().map(Attribute::text).collect(Collectors.joining(", "));
+        }
+    }
+
+    /**
+     * One attribute of an object.
+     *
+     * @param spec the specification's value
+     * @param impl the implementation's value if different, else null
+     */
+    public record Attribute(String spec, @Nullable String impl) {
+        /** The value, or both values if they differ. */
+        public String text() {
+            return impl == null ? spec : "[spec " + spec + " | impl " + impl + "]";
+        }
+    }
+}

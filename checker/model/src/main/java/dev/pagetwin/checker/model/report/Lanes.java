@@ -1,0 +1,115 @@
+package dev.pagetwin.checker.model.report;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.report.Lane.Attribute;
+import dev.pagetwin.checker.model.report.Lane.Change;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Builds a timeline for each object that changed during a run. */
+public final class Lanes {
+    /** The name suffix of a swap slot's saved tags. */
+    static final String SAVED_TAGS = " tag buffer";
+
+    private final List<RecordedRun.Frame> frames;
+    private final List<Lane> lanes = new ArrayList<>();
+
+    /** An object's attributes in specification and implementation. */
+    private record Held(List<String> spec, @Nullable List<String> impl) {
+        Attribute attribute(int i) {
+            String same = spec.get(i);
+            return new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i));
+        }
+
+        boolean split() {
+            return impl != null && !impl.equals(spec);
+        }
+    }
+
+    private Lanes(RecordedRun recording) {
+        this.frames = recording.frames();
+    }
+
+    /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
+    public static List<Lane> of(RecordedRun recording) {
+        Lanes lanes = new Lanes(recording);
+        lanes.follow(frame -> held(frame, Cells::of), false);
+        lanes.follow(Lanes::savedTags, false);
+        lanes.follow(frame -> held(frame, Cells::counters), true);
+        return List.copyOf(lanes.lanes);
+    }
+
+    /** The timelines as lines of at most {@value Wrap#WIDTH} characters. */
+    static List<String> lines(RecordedRun recording) {
+        List<Lane> lanes = of(recording);
+        int width = lanes.stream().mapToInt(lane -> lane.name().length()).max().orElse(0);
+        List<String> lines = new ArrayList<>();
+        for (Lane lane : lanes) {
+            String prefix = "  " + lane.name() + " ".repeat(width - lane.name().length()) + "  ";
+            List<String> changes = lane.changes().stream()
+                    .map(change -> change.step() + ": " + change.text())
+                    .toList();
+            lines.addAll(Wrap.pieces(prefix, changes, "   "));
+        }
+        return lines;
+    }
+
+    private void follow(Function<RecordedRun.Frame, Map<String, Held>> view, boolean onlySplit) {
+        RecordedRun.Frame boot = frames.get(0);
+        Map<String, Held> before = view.apply(boot);
+        Map<String, List<Change>> found = new LinkedHashMap<>();
+        before.keySet().forEach(lane -> found.put(lane, new ArrayList<>()));
+        Map<String, Boolean> split = new LinkedHashMap<>();
+        for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
+            view.apply(frame).forEach((lane, now) -> {
+                List<Attribute> attributes = changes(before.getOrDefault(lane, now), now);
+                if (!attributes.isEmpty()) {
+                    found.computeIfAbsent(lane, name -> new ArrayList<>()).add(new Change(frame.step(), attributes));
+                }
+                split.merge(lane, now.split(), Boolean::logicalOr);
+                before.put(lane, now);
+            });
+        }
+        found.forEach((lane, list) -> {
+            if (!list.isEmpty() && (!onlySplit || split.getOrDefault(lane, false))) {
+                lanes.add(new Lane(LaneKind.of(boot.spec().machine().bounds(), lane), lane, List.copyOf(list)));
+            }
+        });
+    }
+
+    private static Map<String, Held> held(
+            RecordedRun.Frame frame, Function<RecordedRun.Side, Map<String, List<String>>> view) {
+        RecordedRun.Side other = frame.impl();
+        Map<String, List<String>> spec = view.apply(frame.spec());
+        Map<String, List<String>> impl = other == null ? Map.of() : view.apply(other);
+        Map<String, Held> held = new LinkedHashMap<>();
+        spec.forEach((lane, attributes) -> held.put(lane, new Held(attributes, impl.get(lane))));
+        return held;
+    }
+
+    /** Saved tags exist only in the implementation; the specification has expected tags. */
+    private static Map<String, Held> savedTags(RecordedRun.Frame frame) {
+        Map<String, Held> held = new LinkedHashMap<>();
+        List<String> savedTags = frame.implOnly().savedTags();
+        for (int slot = 0; slot < savedTags.size(); slot++) {
+            String name = frame.spec().machine().bounds().slotIds().get(slot) + SAVED_TAGS;
+            String tags = savedTags.get(slot);
+            held.put(name, new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
+        }
+        return held;
+    }
+
+    private static List<Attribute> changes(Held old, Held now) {
+        List<Attribute> changes = new ArrayList<>();
+        for (int i = 0; i < now.spec().size(); i++) {
+            if (!old.attribute(i).equals(now.attribute(i))) {
+                changes.add(now.attribute(i));
+            }
+        }
+        return changes;
+    }
+}

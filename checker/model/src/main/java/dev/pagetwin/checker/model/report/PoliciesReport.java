@@ -1,0 +1,186 @@
+package dev.pagetwin.checker.model.report;
+
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
+import dev.pagetwin.checker.common.report.Table;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.review.BlockReservation;
+import dev.pagetwin.checker.model.review.policy.PolicyComparison;
+import dev.pagetwin.checker.model.review.policy.PolicyMeasurement;
+import dev.pagetwin.checker.model.review.policy.Size;
+import dev.pagetwin.checker.model.review.policy.Workload;
+import dev.pagetwin.checker.model.twin.Divergence;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** The comparison of tag storage allocation policies. */
+public record PoliciesReport(PolicyComparison comparison) {
+    /** The overall result, ignoring policies that are expected to violate the specification. */
+    public Verdict verdict() {
+        if (!comparison.holds()) {
+            return Verdict.FAIL;
+        }
+        return comparison.complete() ? Verdict.PASS : Verdict.INCONCLUSIVE;
+    }
+
+    /** Formats the model, one table per workload and a legend. */
+    public List<String> lines(Colours paint) {
+        List<String> lines = new ArrayList<>(Wrap.words("", model()));
+        for (Workload workload : Workload.values()) {
+            lines.add("");
+            Wrap.words("", workload.text() + ": " + workload.what()).forEach(line -> lines.add(paint.strong(line)));
+            lines.addAll(table(workload).lines(paint));
+            comparison.rows(workload).stream()
+                    .filter(row -> !row.holds())
+                    .forEach(row -> lines.addAll(Wrap.words("", row.policy() + ": " + wrong(row))));
+        }
+        lines.add("");
+        lines.addAll(Wrap.words("", COLUMNS));
+        lines.add("");
+        Table policies = new Table("policy", "description");
+        comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.how()));
+        lines.addAll(policies.lines(paint));
+        return lines;
+    }
+
+    private static final String COLUMNS =
+            "idle: the share of tag storage, over all steps, that holds neither tags nor data. kept: the part unavailable "
+                    + "for data. moved: data pages moved for each page that became tagged, out of tag "
+                    + "storage or to where there is some. failed: allocations for tagged and untagged VMAs that got "
+                    + "no frame, of all. looked: the most free frames that one allocation looked "
+                    + "at. tries: the most tries to claim one block in one fault; - is none. waits: faults that found "
+                    + "no tag storage for a page; those that ended in a signal.";
+
+    private String model() {
+        Size size = comparison.size();
+        return String.format(
+                Locale.ROOT,
+                "%s, %s of tag storage in blocks of %d, each page with the tags of %d; a quarter of the data pages is "
+                        + "ordinary CMA. %d programs first populate their memory; then %s, at each of "
+                        + "which one of them writes to a page, frees one, pins one, or exits and is replaced "
+                        + "by another. All pages are of order 0 and movable; nothing is shared, swapped or reclaimed. "
+                        + "Seed %d.",
+                Phrases.count(size.pages(), "data page"),
+                Phrases.count(size.tagPages(), "page"),
+                size.block(),
+                size.ratio(),
+                Size.PROGRAMS,
+                Phrases.count(size.ticks(), "tick"),
+                comparison.seed());
+    }
+
+    private Table table(Workload workload) {
+        Table table = new Table(
+                "policy",
+                ">idle",
+                ">kept",
+                ">moved",
+                ">failed tagged",
+                ">failed other",
+                ">looked",
+                ">tries",
+                ">waits",
+                ">signals");
+        for (PolicyMeasurement row : comparison.rows(workload)) {
+            if (row.holds()) {
+                table.row(
+                        row.policy(),
+                        percent(row.idle()),
+                        percent(row.kept()),
+                        String.format(Locale.ROOT, "%.2f", row.movedEach()),
+                        row.refusedTagged() + "/" + row.askedTagged(),
+                        row.refusedData() + "/" + row.askedData(),
+                        row.looked(),
+                        row.tries() == 0 ? "-" : (Object) row.tries(),
+                        row.waits(),
+                        row.signals());
+            }
+        }
+        return table;
+    }
+
+    private static String percent(double share) {
+        return String.format(Locale.ROOT, "%.1f%%", 100 * share);
+    }
+
+    private static String wrong(PolicyMeasurement row) {
+        Divergence divergence = row.wrong();
+        return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
+    }
+
+    /** The summary line. */
+    public String sentence() {
+        List<PolicyMeasurement> rows = comparison.rows();
+        String mayTagStorage = rows.stream()
+                .filter(row -> !row.holds())
+                .map(row -> row.policy() + " in " + row.workload().text())
+                .collect(Collectors.joining(", "));
+        long holding = rows.stream().filter(PolicyMeasurement::holds).count();
+        return String.format(
+                Locale.ROOT,
+                "%s%d of %d runs pass, in %,d verified steps; %s",
+                comparison.complete() ? "" : "interrupted: ",
+                holding,
+                rows.size(),
+                comparison.steps(),
+                mayTagStorage.isEmpty() ? "none failed" : "failed: " + mayTagStorage);
+    }
+
+    /** The report as JSON. */
+    public JsonObject json() {
+        JsonObject json = new JsonObject();
+        json.addProperty("command", "review");
+        json.addProperty("review", BlockReservation.NAME);
+        json.addProperty("verdict", verdict().name().toLowerCase(Locale.ROOT));
+        json.addProperty("seed", comparison.seed());
+        JsonObject size = new JsonObject();
+        size.addProperty("pages", comparison.size().pages());
+        size.addProperty("tagPages", comparison.size().tagPages());
+        size.addProperty("ratio", comparison.size().ratio());
+        size.addProperty("block", comparison.size().block());
+        size.addProperty("programs", Size.PROGRAMS);
+        size.addProperty("ticks", comparison.size().ticks());
+        json.add("size", size);
+        json.addProperty("model", model());
+        json.addProperty("steps", comparison.steps());
+        json.add("rows", Json.array(comparison.rows(), PoliciesReport::json));
+        return json;
+    }
+
+    private static JsonObject json(PolicyMeasurement row) {
+        JsonObject json = new JsonObject();
+        json.addProperty("workload", row.workload().text());
+        json.addProperty("policy", row.policy());
+        json.addProperty("how", row.how());
+        json.addProperty("steps", row.steps());
+        json.addProperty("answer", row.holds() ? "PASS" : "FAIL");
+        json.add("divergence", row.holds() ? JsonNull.INSTANCE : new JsonPrimitive(wrong(row)));
+        if (row.holds()) {
+            json.addProperty("idle", rounded(row.idle()));
+            json.addProperty("kept", rounded(row.kept()));
+            json.addProperty("data", rounded(row.data()));
+            json.addProperty("moved", row.moved());
+            json.addProperty("tagged", row.tagged());
+            json.addProperty("askedTagged", row.askedTagged());
+            json.addProperty("refusedTagged", row.refusedTagged());
+            json.addProperty("askedData", row.askedData());
+            json.addProperty("refusedData", row.refusedData());
+            json.addProperty("looked", row.looked());
+            json.addProperty("tries", row.tries());
+            json.addProperty("waits", row.waits());
+            json.addProperty("signals", row.signals());
+        }
+        return json;
+    }
+
+    private static double rounded(double share) {
+        return Math.round(share * 10_000) / 10_000.0;
+    }
+}

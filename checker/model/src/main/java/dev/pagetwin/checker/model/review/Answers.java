@@ -1,0 +1,117 @@
+package dev.pagetwin.checker.model.review;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.search.Hunt;
+import dev.pagetwin.checker.model.search.Limit;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Answers reviewers' questions about a patch series by searching its model. */
+public final class Answers {
+    private static final long SEED = 1;
+    private static final long STEPS = 5_000_000;
+
+    private final Function<Question, ExplorationResult> explorer;
+    private final Stop stop;
+    private final Map<List<Object>, Answer> known = new HashMap<>();
+
+    /**
+     * @param explorer runs an exhaustive search
+     * @param stop cancels random searches; the remaining answers are inconclusive
+     */
+    public Answers(Function<Question, ExplorationResult> explorer, Stop stop) {
+        this.explorer = explorer;
+        this.stop = stop;
+    }
+
+    /**
+     * The result of one question for one design.
+     *
+     * @param preset the model configuration searched
+     * @param looked states visited, or random steps taken
+     * @param complete whether the state space was exhausted; false after a failure or at a limit
+     * @param counterexample the failing trace, or null
+     */
+    public record Answer(
+            Design design,
+            Preset preset,
+            long looked,
+            boolean complete,
+            @Nullable Counterexample counterexample) {}
+
+    /** Answers each question for a design, counting only failures relevant to that question. */
+    public List<Answer> asked(Review review, Design design) {
+        List<Answer> answers = new ArrayList<>();
+        for (Concern concern : review.concerns()) {
+            SeededBug hole = concern.hole();
+            if (hole == null) {
+                Design all = concern.asPosted() ? design : review.rest();
+                answers.add(whole(all, concern.preset()));
+                continue;
+            }
+            SeededBug asked = design.equals(review.series()) ? hole : hole.of(design);
+            if (asked.compare() == Compare.STATE) {
+                Question question = question(asked.design(), asked.preset()).onlyMatching(asked::shownBy);
+                answers.add(answer(question, asked));
+            } else {
+                answers.add(hunted(asked));
+            }
+        }
+        return answers;
+    }
+
+    /** Checks an alternative design once per preset, counting any failure. */
+    public List<Answer> other(Review review, Design design) {
+        List<Answer> answers = new ArrayList<>();
+        for (String preset : review.presets()) {
+            answers.add(whole(design, preset));
+        }
+        return answers;
+    }
+
+    /** Searches a preset for any failure. Cached, because questions share presets. */
+    private Answer whole(Design design, String preset) {
+        return known.computeIfAbsent(List.of(design, preset), key -> answer(question(design, preset), null));
+    }
+
+    /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
+    private Answer hunted(SeededBug hole) {
+        Hunt.Detected caught = new Hunt(SEED, stop).bug(hole, hole.compare(), Limit.ofSteps(STEPS), Progress.NONE);
+        return new Answer(hole.design(), Presets.get(hole.preset()), caught.steps(), false, caught.counterexample());
+    }
+
+    private static Question question(Design design, String name) {
+        return Question.all(PairModelSource.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
+    }
+
+    private Answer answer(Question question, @Nullable SeededBug hole) {
+        Preset preset = question.preset();
+        Design design = question.design();
+        if (design == null) {
+            throw new IllegalArgumentException("a question without a design");
+        }
+        if (stop.requested()) {
+            return new Answer(design, preset, 0, false, null);
+        }
+        ExplorationResult explored = explorer.apply(question);
+        List<Op> failing = explored.failing();
+        Counterexample cex = failing == null ? null : Hunt.shortest(design, hole, preset, failing);
+        boolean complete = explored.isExhausted() && explored.unwanted() == 0;
+        return new Answer(design, preset, explored.outcome().distinct(), complete, cex);
+    }
+}

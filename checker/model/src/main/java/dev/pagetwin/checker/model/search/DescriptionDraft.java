@@ -1,0 +1,53 @@
+package dev.pagetwin.checker.model.search;
+
+import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.twin.ValueText;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Drafts the prose description of a counterexample from its steps. */
+public final class DescriptionDraft {
+    /** Maximum line width. */
+    private static final int WIDTH = 96;
+
+    private DescriptionDraft() {}
+
+    /** Describes a diverging run and its continuation. The last line states the user-visible effect. */
+    static List<String> of(List<Step> steps, @Nullable End end) {
+        List<String> lines = new ArrayList<>(of(steps));
+        if (end != null) {
+            lines.addAll(end.steps().isEmpty() ? List.of() : of(end.steps()));
+            lines.add("");
+            lines.add("In the end " + end.harm().words() + ".");
+        }
+        return lines;
+    }
+
+    private static List<String> of(List<Step> steps) {
+        List<String> phrases = new ArrayList<>();
+        for (Step step : steps) {
+            phrases.add(phrase(step.op(), step.result()) + (phrases.size() == steps.size() - 1 ? "." : ";"));
+        }
+        return Wrap.pieces("", phrases, " ", WIDTH);
+    }
+
+    private static String phrase(Op op, Result result) {
+        OpKind kind = Ops.kindOf(op);
+        String template = kind.facts().text();
+        String text = template.isEmpty() ? kind.name() : template;
+        for (OpKind.Arg arg : kind.args()) {
+            text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
+        }
+        if (result instanceof Result.Failed) {
+            return text + " (fails)";
+        }
+        return result instanceof Result.Rejected ? text + " (rejected)" : text;
+    }
+}

@@ -1,0 +1,236 @@
+package dev.pagetwin.checker.model.search;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.cex.Counterexample.End;
+import dev.pagetwin.checker.model.cex.Minimal;
+import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.shrink.FailureIdentity;
+import dev.pagetwin.checker.model.shrink.MinimisedRun;
+import dev.pagetwin.checker.model.shrink.Minimiser;
+import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Produces a counterexample: finds a failing run, shrinks it and describes it. */
+public final class Hunt {
+    /** Maximum length of a counterexample id. */
+    private static final int LONGEST = 60;
+
+    /** Minimum step budget for finding a user-visible effect: one or two seconds. */
+    private static final long MIN = 20_000;
+
+    private final long seed;
+    private final Stop stop;
+
+    /** Creates a search with the given random seed. */
+    public Hunt(long seed) {
+        this(seed, Stop.NEVER);
+    }
+
+    /** Creates a cancellable search. Cancellation also ends shrinking. */
+    public Hunt(long seed, Stop stop) {
+        this.seed = seed;
+        this.stop = stop;
+    }
+
+    /**
+     * The result of searching for a seeded bug.
+     *
+     * @param bug the seeded bug
+     * @param steps the number of steps executed
+     * @param counterexample the shrunk run, or null if the bug was not reproduced within the limit
+     * @param found the run before shrinking; empty if there is none
+     */
+    public record Detected(
+            SeededBug bug, long steps, @Nullable Counterexample counterexample, List<Op> found) {}
+
+    /** Runs random tests in the seeded bug's preset until one reproduces it, then shrinks that run. */
+    public Detected bug(SeededBug bug, Compare compare, Limit limit, Progress progress) {
+        Preset preset = Presets.get(bug.preset());
+        RandomSearch search = new RandomSearch(preset, bug.design(), compare);
+        RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
+        long steps = search.coverage().steps();
+        if (found == null) {
+            return new Detected(bug, steps, null, List.of());
+        }
+        FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
+        MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
+        Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        return new Detected(bug, steps, about(bug, described(raw, bug.design(), preset, steps)), found.ops());
+    }
+
+    private static Counterexample about(SeededBug bug, Counterexample raw) {
+        // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
+        return (SeededBugs.named(bug.id()) == null ? raw : raw.withBug(bug.id())).named(bug.id(), bug.title());
+    }
+
+    /**
+     * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
+     * bug is seeded.
+     */
+    public static Counterexample shortest(Design design, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
+        String id = id(design, preset, "-explored");
+        boolean shows = bug != null && bug.compare() == Compare.STATE;
+        Counterexample raw = proven(id, design, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
+        return bug == null ? raw : about(bug, raw);
+    }
+
+    private static Counterexample proven(
+            String id, Design design, Preset preset, List<Op> ops, List<String> mustBreak) {
+        Run run = plain(preset.bounds(), design, ops, mustBreak);
+        Minimal minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
+        Counterexample raw = Counterexample.found(
+                id,
+                name(design.name(), LONGEST),
+                name(preset.name(), LONGEST),
+                preset.bounds(),
+                Compare.STATE,
+                run,
+                minimal,
+                "exhaustive search");
+        End end = End.of(raw, design);
+        return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
+    }
+
+    /**
+     * The simplest run of the same length that has the same failure class and violates the given properties.
+     *
+     * @throws IllegalStateException if the run does not fail at its last operation
+     */
+    public static Run plain(Bounds bounds, Design design, List<Op> ops, List<String> mustBreak) {
+        Run found = Twin.run(bounds, design, Compare.STATE, ops);
+        Divergence divergence = found.divergence();
+        if (divergence == null || found.ops().size() != ops.size()) {
+            throw new IllegalStateException("the failing run does not reproduce");
+        }
+        FailureIdentity keep = new FailureIdentity(divergence.failure(), mustBreak);
+        MinimisedRun plain = minimised(bounds, design, Compare.STATE, ops, keep, Stop.NEVER);
+        // A shorter run must use operations outside the preset, so keep the original in that case.
+        return plain.ops().size() == ops.size() ? plain.run() : found;
+    }
+
+    /**
+     * Shrinks a run in which a design diverges from the specification, comparing full states, then extends it until
+     * user space sees an effect.
+     *
+     * @param steps the steps that the search took; the extension gets a similar budget
+     */
+    public Counterexample design(Design design, Preset preset, RandomSearch.Found found, long steps) {
+        FailureIdentity keep = FailureIdentity.of(found.divergence());
+        MinimisedRun minimised = minimised(preset.bounds(), design, Compare.STATE, found.ops(), keep, stop);
+        Counterexample raw = counterexample(
+                id(design, preset, "-seed" + seed),
+                name(design.name(), LONGEST),
+                preset,
+                Compare.STATE,
+                minimised,
+                "seed " + seed);
+        return described(raw, design, preset, Math.max(MIN, steps));
+    }
+
+    /**
+     * Like {@link #design}, for a chain that jqwik found with this search's seed.
+     *
+     * @param allowed the operations that the run may use up to its divergence
+     */
+    public Counterexample chain(Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
+        Preset preset = found.preset();
+        Bounds bounds = preset.bounds();
+        MinimisedRun minimised = Minimiser.minimise(
+                bounds,
+                found.ops(),
+                FailureIdentity.of(found.divergence()),
+                ops -> Twin.run(
+                        bounds, design, compare, ops.stream().filter(allowed).toList()),
+                ReplayCost.shrinking(bounds, found.ops().size()).or(stop));
+        Counterexample raw = counterexample(
+                id(design, preset, ""),
+                name(design.name(), LONGEST),
+                preset,
+                compare,
+                minimised,
+                "jqwik, seed " + seed);
+        return described(raw, design, preset, MIN);
+    }
+
+    /** Joins the names. If they are too long, the design's is cut first. */
+    private static String id(Design design, Preset preset, String suffix) {
+        String end = "-" + name(preset.name() + suffix, LONGEST - 10);
+        return name(design.name(), LONGEST - end.length()) + end;
+    }
+
+    /** Converts a design, class or preset name to the kebab case used in counterexample files. */
+    private static String name(String design, int longest) {
+        String words = design.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", "-")
+                .replaceAll("^-", "");
+        String name = words.substring(0, Math.min(words.length(), longest)).replaceAll("-$", "");
+        return name.isEmpty() ? "design" : name;
+    }
+
+    private static MinimisedRun minimised(
+            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
+        ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
+        return Minimiser.minimise(bounds, ops, keep, list -> Twin.run(bounds, design, compare, list), budget);
+    }
+
+    private static Counterexample counterexample(
+            String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
+        Minimal minimal = claim(minimised, minimised.from());
+        return Counterexample.found(
+                id, design, name(preset.name(), LONGEST), preset.bounds(), compare, minimised.run(), minimal, source);
+    }
+
+    private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {
+        Counterexample harm =
+                HarmSearch.withHarm(raw, design, preset, Limit.ofSteps(steps).or(stop));
+        return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
+    }
+
+    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
+    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
+        FailureIdentity keep = FailureIdentity.of(cex.divergence());
+        MinimisedRun minimised = minimised(cex.bounds(), design, cex.compare(), cex.ops(), keep, stop);
+        if (minimised.ops().equals(cex.ops())) {
+            return cex;
+        }
+        Integer from = cex.minimal().from();
+        return cex.withRun(minimised.run(), claim(minimised, from == null ? minimised.from() : from));
+    }
+
+    /** Recomputes the user-visible effect of a counterexample whose steps have changed. */
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
+        End old = before.end();
+        List<Op> ops = old == null
+                ? List.of()
+                : old.steps().stream().map(Counterexample.Step::op).toList();
+        End end = End.of(changed, design, ops);
+        Preset all = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        return end == null
+                ? HarmSearch.withHarm(changed, design, all, Limit.ofSteps(MIN).or(stop))
+                : changed.withEnd(end);
+    }
+
+    private static Minimal claim(MinimisedRun minimised, int from) {
+        Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
+        return new Minimal(minimised.ops().size(), from, claim);
+    }
+}

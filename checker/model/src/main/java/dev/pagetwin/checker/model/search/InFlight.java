@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.model.search;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+
+/**
+ * An in-progress activity that other operations can race with: a multi-step call, a locked folio, writeback, a pending
+ * swap slot free, a page pin or swapoff.
+ *
+ * @param name the name in reports
+ * @param test whether the activity is in progress in a state
+ */
+public record InFlight(String name, Predicate<Machine> test) {
+    /** All activities: calls, then folio locks, then the rest. */
+    public static final List<InFlight> ALL = all();
+
+    private static List<InFlight> all() {
+        List<InFlight> all = new ArrayList<>();
+        for (Class<?> call : Call.class.getPermittedSubclasses()) {
+            all.add(new InFlight(
+                    OpKind.kebab(call.getSimpleName()), m -> m.mms().any(mm -> call.isInstance(mm.call()))));
+        }
+        for (FolioLock lock : FolioLock.values()) {
+            if (lock != FolioLock.NONE) {
+                String name = "folio-locked-" + lock.name().toLowerCase(Locale.ROOT);
+                all.add(new InFlight(name, m -> m.folios().any(folio -> folio.lock() == lock)));
+            }
+        }
+        all.add(new InFlight("writeback", m -> m.folios().any(Folio::writeback)));
+        all.add(new InFlight("in-slot-cache", m -> m.slots().any(slot -> slot.state() == SlotState.IN_SLOT_CACHE)));
+        all.add(new InFlight("pinned", m -> m.mms().any(mm -> !mm.pins().isEmpty())));
+        all.add(new InFlight("swapoff", Machine::swapoffRunning));
+        return List.copyOf(all);
+    }
+}

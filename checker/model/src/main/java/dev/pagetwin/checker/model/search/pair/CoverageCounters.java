@@ -1,0 +1,143 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.Sink;
+import dev.pagetwin.checker.model.twin.Oracle;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections and hardware
+ * monitors are counted per step, the rest per state.
+ */
+final class CoverageCounters {
+    private static final int REASONS = Rejection.values().length;
+    private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
+
+    /** Where each group of counters begins. */
+    private static final int MONITORS = Invariants.ALL.size();
+
+    private static final int RACES = MONITORS + Monitors.ALL.size();
+    private static final int REJECTIONS = RACES + races().size();
+    private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
+
+    /** The names of all counters. */
+    static final List<String> NAMES = names();
+
+    /** The names of the precondition counters of the hardware monitors. */
+    static final Set<String> MONITORED = Set.copyOf(NAMES.subList(MONITORS, RACES));
+
+    /** States in which no operation changes anything. */
+    static final int STUCK = OTHERS;
+
+    /** States at the depth limit. */
+    static final int CUT = OTHERS + 1;
+
+    /** Divergences that {@link Question#wanted} filtered out. */
+    static final int UNWANTED = OTHERS + 2;
+
+    private final Oracle oracle = new Oracle();
+    private final long[] before = new long[Invariants.ALL.size()];
+    private final int[] seen = new int[CALLS.size()];
+
+    private static List<String> names() {
+        List<String> names = new ArrayList<>();
+        Invariants.ALL.forEach(invariant -> names.add("precondition " + invariant.name()));
+        Monitors.ALL.forEach(monitor -> names.add("precondition " + monitor.name()));
+        races().forEach(race -> names.add("race " + race));
+        for (OpKind kind : Ops.KINDS) {
+            for (Rejection reason : Rejection.values()) {
+                names.add("rejected " + kind.name() + " " + reason.text());
+            }
+        }
+        names.addAll(List.of("stuck", "cut", "unwanted"));
+        return List.copyOf(names);
+    }
+
+    private static String name(int call) {
+        return OpKind.kebab(CALLS.get(call).getSimpleName());
+    }
+
+    /** Race names: each pair of calls, then each call with a locked folio, migration, writeback and swapoff. */
+    private static List<String> races() {
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < CALLS.size(); i++) {
+            for (int j = 0; j <= i; j++) {
+                names.add(name(i) + " with " + name(j));
+            }
+        }
+        for (String with : List.of("a locked folio", "migration", "writeback", "swapoff")) {
+            for (int i = 0; i < CALLS.size(); i++) {
+                names.add(name(i) + " with " + with);
+            }
+        }
+        return names;
+    }
+
+    static int rejection(int kind, Rejection reason) {
+        return REJECTIONS + kind * REASONS + reason.ordinal();
+    }
+
+    static int monitor(int monitor) {
+        return MONITORS + monitor;
+    }
+
+    /** The invariants that a state violates, assuming correct reference counts. Records which preconditions held. */
+    List<String> judge(Machine m) {
+        for (int i = 0; i < before.length; i++) {
+            before[i] = oracle.preconditions(i);
+        }
+        return oracle.judge(m);
+    }
+
+    /** Updates the counters for the state last passed to {@link #judge}. */
+    void count(Machine m, Sink sink) {
+        for (int i = 0; i < before.length; i++) {
+            count(oracle.preconditions(i) > before[i], i, sink);
+        }
+        if (m.mms().any(mm -> mm.call() != null)) {
+            races(m, sink);
+        }
+    }
+
+    private void races(Machine m, Sink sink) {
+        Arrays.fill(seen, 0);
+        m.mms().forEach((id, mm) -> {
+            Call call = mm.call();
+            if (call != null) {
+                seen[CALLS.indexOf(call.getClass())]++;
+            }
+        });
+        boolean locked = m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM);
+        boolean migration = m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION);
+        boolean writeback = m.folios().any(Folio::writeback);
+        boolean inSwapoff = m.swapoffRunning();
+        int pairs = RACES;
+        int with = RACES + seen.length * (seen.length + 1) / 2;
+        for (int i = 0; i < seen.length; i++) {
+            for (int j = 0; j <= i; j++, pairs++) {
+                count(seen[i] > 0 && (i == j ? seen[i] > 1 : seen[j] > 0), pairs, sink);
+            }
+            count(seen[i] > 0 && locked, with + i, sink);
+            count(seen[i] > 0 && migration, with + seen.length + i, sink);
+            count(seen[i] > 0 && writeback, with + 2 * seen.length + i, sink);
+            count(seen[i] > 0 && inSwapoff, with + 3 * seen.length + i, sink);
+        }
+    }
+
+    private static void count(boolean met, int counter, Sink sink) {
+        if (met) {
+            sink.count(counter);
+        }
+    }
+}

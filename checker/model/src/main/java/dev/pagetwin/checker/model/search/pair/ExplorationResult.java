@@ -1,0 +1,157 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.SearchResult;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The result and coverage of an exhaustive search.
+ *
+ * @param outcome the engine's result
+ * @param failing a shortest operation sequence that ends in a matching failure, or null if none was found
+ * @param bytes peak memory use of the tables and queue
+ * @param nanos elapsed nanoseconds
+ */
+public record ExplorationResult(
+        Question question, SearchResult outcome, @Nullable List<Op> failing, long bytes, long nanos) {
+    /** Whether every reachable state was visited. */
+    public boolean isExhausted() {
+        return outcome.status() == SearchResult.Status.EXHAUSTED && cut() == 0;
+    }
+
+    /** The depth of the deepest state. */
+    public int depth() {
+        return outcome.levels().size() - 1;
+    }
+
+    /** The number of states in which no operation changes anything. */
+    public long stuck() {
+        return counter(CoverageCounters.STUCK);
+    }
+
+    /** The number of states left unexpanded at the depth limit. */
+    public long cut() {
+        return counter(CoverageCounters.CUT);
+    }
+
+    /** The number of diverging steps that {@link Question#wanted} filtered out. */
+    public long unwanted() {
+        return counter(CoverageCounters.UNWANTED);
+    }
+
+    private long counter(int number) {
+        return outcome.counters().get(number);
+    }
+
+    /** Coverage counts by name: property preconditions, races and rejections. */
+    public Map<String, Long> coverageCounts() {
+        Map<String, Long> counts = new TreeMap<>();
+        for (int i = 0; i < CoverageCounters.STUCK; i++) {
+            counts.put(CoverageCounters.NAMES.get(i), outcome.counters().get(i));
+        }
+        return counts;
+    }
+
+    /** The execution count of each operation in the preset. */
+    public Map<String, Long> taken() {
+        Map<String, Long> taken = new TreeMap<>();
+        eachAction((kind, op, n) -> taken.merge(kind.name(), n, Long::sum));
+        return taken;
+    }
+
+    /** The preset's operations that never ran. */
+    public List<String> operationsNeverTaken() {
+        return withoutCount(taken());
+    }
+
+    /** Argument values never covered, such as {@code fault page=none}, for operations that did run. */
+    public List<String> argumentsNeverTaken() {
+        Set<String> idle = Set.copyOf(operationsNeverTaken());
+        Map<String, Long> taken = new TreeMap<>();
+        eachAction((kind, op, n) -> {
+            for (OpKind.Arg arg : kind.args()) {
+                if (!idle.contains(kind.name())) {
+                    taken.merge(Preset.text(kind, arg, op), n, Long::sum);
+                }
+            }
+        });
+        return withoutCount(taken);
+    }
+
+    /** Properties whose precondition never held, so that they passed vacuously. */
+    public List<String> preconditionsNeverMet() {
+        // Hardware monitors need an implementation; the specification has no hardware.
+        return neverMet("precondition ", question.design() == null ? CoverageCounters.MONITORED : Set.of());
+    }
+
+    /** Races that never occurred. */
+    public List<String> racesNeverReached() {
+        return neverMet("race ", Set.of());
+    }
+
+    private List<String> neverMet(String group, Set<String> but) {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        for (int i = 0; i < CoverageCounters.STUCK; i++) {
+            String name = CoverageCounters.NAMES.get(i);
+            if (name.startsWith(group) && !but.contains(name)) {
+                counts.put(name.substring(group.length()), counter(i));
+            }
+        }
+        return withoutCount(counts);
+    }
+
+    /** The count of each declared rejection, keyed by operation and reason. */
+    public Map<String, Long> rejections() {
+        Set<String> left = taken().keySet();
+        Map<String, Long> counts = new LinkedHashMap<>();
+        for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
+            OpKind of = Ops.KINDS.get(kind);
+            for (Rejection reason : left.contains(of.name()) ? of.rejections() : Set.<Rejection>of()) {
+                counts.put(of.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
+            }
+        }
+        return counts;
+    }
+
+    /** Declared rejections that never occurred. */
+    public List<String> rejectionsNeverGiven() {
+        return withoutCount(rejections());
+    }
+
+    /** The names with a zero count. */
+    public static List<String> withoutCount(Map<String, Long> counts) {
+        List<String> none = new ArrayList<>();
+        counts.forEach((name, n) -> {
+            if (n == 0) {
+                none.add(name);
+            }
+        });
+        return none;
+    }
+
+    /** Receives an operation, its kind and its execution count. */
+    private interface Taken {
+        void see(OpKind kind, Op op, long n);
+    }
+
+    private void eachAction(Taken each) {
+        List<List<Op>> alphabet = question.preset().alphabet();
+        int action = 0;
+        for (int kind = 0; kind < alphabet.size(); kind++) {
+            for (Op op : alphabet.get(kind)) {
+                each.see(
+                        Ops.KINDS.get(kind), op, outcome.actions().get(action++).taken());
+            }
+        }
+    }
+}

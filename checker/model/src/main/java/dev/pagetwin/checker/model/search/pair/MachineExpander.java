@@ -1,0 +1,75 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.Expander;
+import dev.pagetwin.checker.model.engine.Fingerprint;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** The part of an expander that holds the specification's state. It is encoded after its depth, if that is limited. */
+abstract class MachineExpander implements Expander {
+    final Question question;
+    final ActionTable moves;
+    final @Nullable Canonicalizer canon;
+    final CheckedStateCache judged;
+    final CoverageCounters coverageCounts = new CoverageCounters();
+    final Fingerprint key = new Fingerprint();
+    final Fingerprint print = new Fingerprint();
+
+    /** The output of {@link #encode}. */
+    final Bits bits = new Bits();
+
+    /** The number of words that hold the depth: 0 or 1. */
+    final int head;
+
+    /** The loaded state. */
+    Machine machine;
+
+    /** The loaded state's depth, if the search has a depth limit. */
+    int depth;
+
+    private final MachineCodec codec;
+    private final Bits read = new Bits();
+
+    MachineExpander(Question question, ActionTable moves, CheckedStateCache judged) {
+        Bounds bounds = question.preset().bounds();
+        this.question = question;
+        this.moves = moves;
+        this.judged = judged;
+        this.head = question.depth() == Question.ANY ? 0 : 1;
+        this.codec = new MachineCodec(bounds);
+        this.canon = question.symmetry() ? new Canonicalizer(bounds, codec) : null;
+        this.machine = Machine.boot(bounds);
+    }
+
+    /** Whether the rest of the loaded state is valid, which takes this many words after the specification's. */
+    abstract boolean isValid(int restWords);
+
+    @Override
+    public void load(long[] words, int from, int length) {
+        depth = head == 0 ? 0 : (int) words[from];
+        read.load(words, from + head, length - head);
+        machine = codec.get(read);
+    }
+
+    /** The number of words that {@link #load} has decoded. */
+    final int loadedWords() {
+        return head + read.wordsRead();
+    }
+
+    @Override
+    public @Nullable String violation() {
+        List<String> broken = coverageCounts.judge(machine);
+        return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
+    }
+
+    /** Encodes a successor of the loaded state into {@link #bits}. */
+    final void encode(Machine after) {
+        bits.clear();
+        if (head == 1) {
+            bits.put(depth + 1, Bits.WORD);
+        }
+        codec.put(after, bits);
+    }
+}

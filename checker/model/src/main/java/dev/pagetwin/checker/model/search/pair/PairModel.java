@@ -1,0 +1,74 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.Expander;
+import dev.pagetwin.checker.model.engine.Model;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.op.Op;
+import java.util.List;
+
+/**
+ * Adapts a {@link Question} to the search engine. A state is the specification's state plus the implementation's, if
+ * any.
+ */
+public final class PairModel implements Model {
+    /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
+    private static final int MAX_JUDGED =
+            (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
+
+    private final Question question;
+    private final ActionTable moves;
+    private final CheckedStateCache judged;
+
+    /** @throws IllegalArgumentException if the preset has too many operations */
+    public PairModel(Question question) {
+        this(question, MAX_JUDGED);
+    }
+
+    /** @param judged the capacity of the cache of compared states, a power of two; does not affect counts */
+    PairModel(Question question, int judged) {
+        this.judged = new CheckedStateCache(judged);
+        this.question = question;
+        this.moves = new ActionTable(question.preset());
+    }
+
+    @Override
+    public String name() {
+        Design design = question.design();
+        String sides = design == null ? "specification" : "specification and " + design.name();
+        String depth = question.depth() == Question.ANY ? "" : ", " + question.depth() + " steps";
+        return question.preset().name() + " " + question.preset().bounds() + ", " + moves.size() + " operations, "
+                + sides + ", symmetry " + (question.symmetry() ? "on" : "off") + depth;
+    }
+
+    @Override
+    public List<String> actions() {
+        return moves.names();
+    }
+
+    @Override
+    public List<String> counters() {
+        return CoverageCounters.NAMES;
+    }
+
+    @Override
+    public Keys keys() {
+        return Keys.FINGERPRINT;
+    }
+
+    @Override
+    public int payloadWords() {
+        return VARIABLE;
+    }
+
+    @Override
+    public Expander expander() {
+        return question.design() == null
+                ? new SpecExpander(question, moves, judged.forAnotherWorker())
+                : new PairExpander(question, moves, question.design(), judged.forAnotherWorker());
+    }
+
+    /** The operation that an action stands for. */
+    public Op op(int action) {
+        return moves.op(action);
+    }
+}

@@ -1,0 +1,50 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.Model;
+import dev.pagetwin.checker.model.engine.ModelSource;
+import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * A serialisable {@link Question} for remote workers.
+ *
+ * @param preset the preset name
+ * @param design the implementation under test, or null for the specification alone
+ * @param fits the design whose tag-saving policy the preset adopts
+ * @param symmetry whether to merge states that differ only in the numbering of ids
+ * @param depth the maximum number of steps
+ * @param only the seeded bug whose divergences to report, or null for all
+ */
+public record PairModelSource(
+        String preset,
+        @Nullable DesignName design,
+        DesignName fits,
+        boolean symmetry,
+        int depth,
+        @Nullable String only) implements ModelSource {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public Model model() {
+        return new PairModel(question());
+    }
+
+    /** Resolves the names into search parameters. */
+    public Question question() {
+        Preset named = Presets.get(preset);
+        DesignName wanted = design;
+        Question all = new Question(
+                fitting(named, fits.design()), wanted == null ? null : wanted.design(), symmetry, depth, any -> true);
+        String bug = only;
+        return bug == null ? all : all.onlyMatching(DesignName.named(bug)::shownBy);
+    }
+
+    /** Adapts the preset to save tags at the same point as the design. The reference design supports either point. */
+    public static Preset fitting(Preset preset, Design design) {
+        return preset.withBounds(
+                preset.bounds().withProfile(design.profile(preset.bounds().profile())));
+    }
+}

@@ -1,0 +1,43 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.function.Predicate;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The parameters of an exhaustive search.
+ *
+ * @param preset the bounds and the enabled operations
+ * @param design the implementation to compare with the specification, or null for the specification alone
+ * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
+ *     depend on that numbering
+ * @param depth the maximum number of steps, or {@link #ANY}
+ * @param wanted selects the divergences that end the search; other divergences only prune their branch
+ */
+public record Question(
+        Preset preset, @Nullable Design design, boolean symmetry, int depth, Predicate<Divergence> wanted) {
+    /** No depth limit. */
+    public static final int ANY = Integer.MAX_VALUE;
+
+    /**
+     * Explores a whole preset up to the first divergence. Disables symmetry reduction with contpte blocks or tag
+     * storage regions, which depend on actual PFNs.
+     */
+    public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
+        boolean folds = design != null && preset.bounds().cont() > 0;
+        boolean stores = !preset.bounds().regions().isEmpty();
+        return new Question(preset, design, symmetry && !folds && !stores, ANY, divergence -> true);
+    }
+
+    /** A copy that reports only matching divergences. */
+    public Question onlyMatching(Predicate<Divergence> value) {
+        return new Question(preset, design, symmetry, depth, value);
+    }
+
+    /** A copy with a depth limit. */
+    public Question within(int steps) {
+        return new Question(preset, design, symmetry, steps, wanted);
+    }
+}

@@ -1,0 +1,63 @@
+package dev.pagetwin.checker.model.search.pair;
+
+import dev.pagetwin.checker.model.engine.Sink;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.Rejection;
+
+/** Expands states of the specification alone. */
+final class SpecExpander extends MachineExpander {
+    SpecExpander(Question question, ActionTable moves, CheckedStateCache judged) {
+        super(question, moves, judged);
+    }
+
+    @Override
+    public void initial(Sink sink) {
+        depth = -1;
+        next(0, Machine.boot(question.preset().bounds()), sink);
+    }
+
+    @Override
+    boolean isValid(int restWords) {
+        return restWords == 0;
+    }
+
+    @Override
+    public void expand(Sink sink) {
+        coverageCounts.count(machine, sink);
+        if (depth == question.depth()) {
+            sink.count(CoverageCounters.CUT);
+            return;
+        }
+        boolean stuck = true;
+        for (int i = 0; i < moves.size(); i++) {
+            Rejection no = moves.op(i).guard(machine);
+            if (no == null) {
+                Machine after = moves.op(i).step(machine).machine();
+                next(i, after, sink);
+                stuck = stuck && (after == machine || moves.looks(i) || after.equals(machine));
+            } else {
+                sink.count(CoverageCounters.rejection(moves.kind(i), no));
+            }
+        }
+        if (stuck) {
+            sink.count(CoverageCounters.STUCK);
+        }
+    }
+
+    private void next(int action, Machine after, Sink sink) {
+        encode(after);
+        long[] words = bits.array();
+        int length = bits.words();
+        print.of(words, head, length - head);
+        if (canon == null) {
+            sink.next(action, print.hi(), print.lo(), words, 0, length);
+            return;
+        }
+        if (!judged.has(print)) {
+            Bits code = canon.code(words, head, length - head, null);
+            key.of(code.array(), 0, code.words());
+            judged.add(print, key.hi(), key.lo());
+        }
+        sink.next(action, judged.hi(), judged.lo(), words, 0, length);
+    }
+}

@@ -1,0 +1,27 @@
+package dev.pagetwin.checker.model.twin;
+
+/**
+ * One field in which specification and implementation differ.
+ *
+ * @param path the field, outermost component first, such as {@code page p0 / tags}
+ * @param spec the specification's value
+ * @param impl the implementation's value
+ */
+public record Difference(String path, String spec, String impl) {
+    /** The difference as a sentence: {@code page p0 should read tag 1, reads 0}. */
+    public String words() {
+        int gap = path.lastIndexOf(" / ");
+        String thing = gap < 0 ? "" : path.substring(0, gap).replace(" / ", ", ");
+        String what = gap < 0 ? path : path.substring(gap + 3);
+        return switch (what) {
+            case "tags" -> thing + " should read tag " + spec + ", reads " + impl;
+            case "data" -> thing + " should read value " + spec + ", reads " + impl;
+            case "result" ->
+                spec.matches("[0-9a-f]")
+                        ? "the program should read " + spec + ", reads " + impl
+                        : "the call should return " + spec + ", returns " + impl;
+            case "exception" -> "it should not throw, throws " + impl;
+            default -> (thing.isEmpty() ? "" : thing + ", ") + what + " should be " + spec + ", is " + impl;
+        };
+    }
+}

@@ -1,0 +1,77 @@
+package dev.pagetwin.checker.model.twin;
+
+import java.util.List;
+
+/**
+ * The first failure of a run that compares an implementation with the specification.
+ *
+ * @param failure the kind of failure
+ * @param step the failing step, from 1
+ * @param differences the differing fields, in a fixed order; for a crash or failed consistency check, the exception
+ * @param broken the violated invariants and hardware event monitors, in catalogue order
+ */
+public record Divergence(FailureClass failure, int step, List<Difference> differences, List<String> broken) {
+    /** The notice printed with a possible information leak; see {@link #leaksInformation}. */
+    public static final String DISCLOSURE_NOTICE =
+            "User space reads a value that it did not store. If a released kernel does this, "
+                    + "report it to security@kernel.org first.";
+
+    /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
+    public boolean leaksInformation() {
+        return broken.contains("NoStaleTags")
+                || differences.stream()
+                        .anyMatch(one -> one.path().equals("result")
+                                && one.spec().matches("[0-9]+")
+                                && one.impl().matches("[1-9][0-9]*"));
+    }
+
+    /** Formats the differences as an indented tree, printing common path prefixes once. */
+    public String tree() {
+        StringBuilder text = new StringBuilder(summary());
+        List<String> above = List.of();
+        for (Difference difference : differences) {
+            List<String> path = List.of(difference.path().split(" / "));
+            int shared = 0;
+            while (shared < Math.min(above.size(), path.size() - 1)
+                    && above.get(shared).equals(path.get(shared))) {
+                shared++;
+            }
+            for (int depth = shared; depth < path.size(); depth++) {
+                text.append('\n').append("  ".repeat(depth + 1)).append(path.get(depth));
+            }
+            text.append(": spec ").append(difference.spec()).append(", impl ").append(difference.impl());
+            above = path.subList(0, path.size() - 1);
+        }
+        return text.toString();
+    }
+
+    /** The step and first difference as a sentence; the violated properties if no value differs. */
+    public String words() {
+        return "at step " + step + ": "
+                + (differences.isEmpty()
+                        ? "breaks " + String.join(", ", broken)
+                        : differences.get(0).words());
+    }
+
+    /** The implementation's result of the step if it differs from the specification's, otherwise {@code same}. */
+    public String implResult(String same) {
+        return differences.stream()
+                .filter(one -> one.path().equals("result"))
+                .map(Difference::impl)
+                .findFirst()
+                .orElse(same);
+    }
+
+    /** A one-line summary. */
+    public String summary() {
+        Difference first = differences.isEmpty() ? null : differences.get(0);
+        String where = Thrown.where(this);
+        String what = first == null
+                ? ""
+                : failure == FailureClass.CRASH
+                        ? ": " + (where == null ? first.impl() : where)
+                        : ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
+        String breaks = broken.isEmpty() ? "" : " (breaks " + String.join(", ", broken) + ")";
+        return failure.verdict() + " at step " + step + what + breaks;
+    }
+}

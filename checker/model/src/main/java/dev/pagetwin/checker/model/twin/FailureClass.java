@@ -1,0 +1,24 @@
+package dev.pagetwin.checker.model.twin;
+
+/** The kinds of failure. Shrinking preserves the kind. */
+public enum FailureClass {
+    /** A result or the abstract state differs from the specification's. */
+    DIVERGENCE("diverges"),
+    /** An invariant on the implementation's state, or on a step's hardware events, is violated. */
+    INVARIANT("violates"),
+    /** The implementation's internal consistency check failed. */
+    REPRESENTATION("inconsistent"),
+    /** The implementation threw. */
+    CRASH("crashes");
+
+    private final String verdict;
+
+    FailureClass(String verdict) {
+        this.verdict = verdict;
+    }
+
+    /** The value of the {@code verdict} field in a counterexample file. */
+    public String verdict() {
+        return verdict;
+    }
+}

@@ -1,0 +1,234 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The user-visible effect of a bug.
+ *
+ * @param property the violated property
+ * @param words a description, such as {@code the tags that A stored at v0 are lost}
+ */
+public record Harm(String property, String words) {
+    /** The first user-visible violation after a step, or null. */
+    static @Nullable Harm of(Machine before, List<HardwareEvent> events, Machine after, Accounting accounting) {
+        for (Invariant invariant : Invariants.ALL) {
+            if (!invariant.harm().isEmpty()) {
+                Checks checks = new Checks();
+                invariant.judge(after, accounting, checks);
+                if (!checks.broken().isEmpty()) {
+                    return describe(invariant.name(), invariant.harm(), checks);
+                }
+            }
+        }
+        for (Monitor monitor : Monitors.ALL) {
+            if (!monitor.harm().isEmpty()) {
+                Checks checks = new Checks();
+                monitor.judge(before, events, checks);
+                if (!checks.broken().isEmpty()) {
+                    return describe(monitor.name(), monitor.harm(), checks);
+                }
+            }
+        }
+        Harm kept = leak(after, accounting);
+        return kept == null ? unchecked(after) : kept;
+    }
+
+    /**
+     * The potential effect of a step that has caused no loss yet, or null.
+     *
+     * @param expected the specification's state after the step
+     * @param sameResult whether the step's results matched
+     */
+    static @Nullable Harm risk(
+            Machine before, Machine expected, Machine after, Accounting accounting, boolean sameResult) {
+        for (Invariant invariant : Invariants.ALL) {
+            Checks checks = new Checks();
+            if (!invariant.risk().isEmpty()) {
+                invariant.judge(after, accounting, checks);
+            }
+            if (!checks.broken().isEmpty()) {
+                return describe(invariant.name(), invariant.risk(), checks);
+            }
+        }
+        Harm device = device(before, expected, after);
+        Harm stored = device == null ? unwritten(expected, after) : device;
+        return stored == null && sameResult ? frame(expected, after) : stored;
+    }
+
+    /** Finds a mapping whose attributes differ from those requested. */
+    private static @Nullable Harm device(Machine before, Machine expected, Machine after) {
+        for (MmId id : after.mms().keys()) {
+            Mm is = after.mm(id);
+            Mm should = expected.mms().has(id) ? expected.mm(id) : is;
+            for (Va va : is.vmas().keys()) {
+                Vma vma = is.vmas().at(va);
+                boolean taken = vma.locked()
+                        && is.ptes().get(va) instanceof Pte.Swap
+                        && before.mms().has(id)
+                        && before.mm(id).present(va) != null;
+                boolean open = !after.mmapLocked(id)
+                        && is.ptes().get(va) instanceof Pte.Mapped entry
+                        && entry.prot().compareTo(vma.prot()) > 0;
+                String what = !should.vmas().has(va)
+                        ? id + " has a VMA at " + va + " that it did not request"
+                        : should.vmas().at(va).mte() && !vma.mte()
+                                ? "accesses by " + id + " to " + va + " are no longer tag-checked"
+                                : taken
+                                        ? id + " has mlocked " + va + ", but it is swapped out"
+                                        : open ? id + " has a PTE at " + va + " that permits more than its VMA" : "";
+                if (!what.isEmpty()) {
+                    return new Harm("Agreement", what);
+                }
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Finds a page that is treated as clean although the specification would write it to swap before freeing it.
+     *
+     * @param expected the specification's state after the step
+     */
+    private static @Nullable Harm unwritten(Machine expected, Machine after) {
+        for (MmId id : after.mms().keys()) {
+            for (Va va : expected.mms().has(id) ? after.mm(id).ptes().keys() : List.<Va>of()) {
+                Pfn should = place(expected, expected.mm(id).ptes().get(va));
+                Pfn is = place(after, after.mm(id).ptes().at(va));
+                boolean newer = should != null && isDirty(expected, should);
+                boolean passes = is == null ? after.mm(id).ptes().at(va) instanceof Pte.Swap : !isDirty(after, is);
+                if (newer && passes) {
+                    return new Harm(
+                            "Agreement",
+                            "the content that " + id + " stored at " + va
+                                    + " is wrongly marked clean, so reclaim may discard it");
+                }
+            }
+        }
+        return null;
+    }
+
+    /** The folio that holds a PTE's content, or null. */
+    private static @Nullable Pfn place(Machine m, @Nullable Pte pte) {
+        Pfn page = pte instanceof Pte.Present entry
+                ? entry.page()
+                : pte instanceof Pte.Swap nonPresent
+                        ? m.cachedAt(nonPresent.slot())
+                        : pte instanceof Pte.Migration moving ? m.migrationTarget(moving.page()) : null;
+        return page == null || m.free(page) ? null : m.head(page);
+    }
+
+    private static boolean isDirty(Machine m, Pfn head) {
+        return m.folio(head).dirty()
+                || m.entries(pte -> pte instanceof Pte.Present e
+                                && e.dirty()
+                                && m.head(e.page()).equals(head))
+                        > 0;
+    }
+
+    /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
+    private static @Nullable Harm frame(Machine expected, Machine after) {
+        boolean quiet = !after.mms().any(mm -> mm.call() != null);
+        for (Pfn page : expected.folios().keys()) {
+            Folio should = expected.folio(page);
+            Folio is = after.folios().get(page);
+            String what = is == null
+                    ? after.free(page) ? " is freed while still in use" : ""
+                    : quiet && is.locked() && !should.locked()
+                            ? " is never unlocked, so its waiters hang"
+                            : isDirty(expected, page) && !isDirty(after, page)
+                                    ? " is wrongly marked clean, so reclaim may discard its content"
+                                    : "";
+            if (!what.isEmpty()) {
+                return new Harm("Agreement", "page frame " + page + what);
+            }
+        }
+        return null;
+    }
+
+    /** A livelock: the step is retried from an unchanged state. */
+    static Harm endless(String step) {
+        return new Harm("Agreement", step + " retries forever");
+    }
+
+    /** Finds a PTE whose memory type disagrees with its VMA's VM_MTE. */
+    private static @Nullable Harm unchecked(Machine m) {
+        for (MmId id : m.mms().keys()) {
+            Mm mm = m.mm(id);
+            for (Va va : m.mmapLocked(id) ? List.<Va>of() : mm.vmas().keys()) {
+                Pte.Present entry = mm.present(va);
+                if (entry != null && entry.tagged() != mm.vmas().at(va).mte()) {
+                    return new Harm(
+                            "Agreement",
+                            "accesses by " + id + " to " + va + " are "
+                                    + (entry.tagged() ? "tag-checked without PROT_MTE" : "no longer tag-checked"));
+                }
+            }
+        }
+        return null;
+    }
+
+    /** A wrong value returned to user space. */
+    static Harm read(String call, String expected, String answer) {
+        return new Harm("Agreement", call + " should return " + expected + ", but returns " + answer);
+    }
+
+    /** A page taken away despite an extra reference. */
+    static Harm taken(String step) {
+        return new Harm("Agreement", step + " takes away a page that is still referenced");
+    }
+
+    /** Finds a page, swap slot or tag storage block that leaks because its count is too high. */
+    private static @Nullable Harm leak(Machine m, Accounting counted) {
+        Accounting expected = Accounting.of(m);
+        Object page = tooMany(expected.references(), counted.references());
+        Object slot = tooMany(expected.users(), counted.users());
+        Object block = tooMany(expected.storageUsers(), counted.storageUsers());
+        if (page != null) {
+            return new Harm("RefcountMatchesReferences", "page frame " + page + " leaks: it is never freed");
+        }
+        if (slot != null) {
+            return new Harm("SwapCountMatchesEntries", "swap slot " + slot + " leaks: it is never freed");
+        }
+        return block == null
+                ? null
+                : new Harm(
+                        "TagBlockCountMatchesUsers",
+                        "tag storage block " + block + " leaks: it is never reused for data");
+    }
+
+    private static <K extends Id> @Nullable K tooMany(IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
+        for (K id : counted.keys()) {
+            if (counted.at(id) > (expected.has(id) ? expected.at(id) : 0)) {
+                return id;
+            }
+        }
+        return null;
+    }
+
+    private static Harm describe(String property, String words, Checks checks) {
+        String place = checks.broken().get(0);
+        int gap = words.contains("{1}") ? place.indexOf(' ') : -1;
+        return new Harm(
+                property,
+                words.replace("{0}", gap < 0 ? place : place.substring(0, gap))
+                        .replace("{1}", place.substring(gap + 1)));
+    }
+}

@@ -1,0 +1,193 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Actor;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.state.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Continues a run past its first divergence to find the user-visible effect, such as lost data or tags.
+ *
+ * <p>After each step the specification adopts the implementation's state and keeps only its record of the values that
+ * user space stored. That record depends only on user-space calls, so it stays valid while their results match the
+ * specification's. A mismatch that invalidates it ends the run without a conclusion.
+ */
+public final class ImpactRun {
+    /** User-space calls that never change stored values, even if they succeed when they should fail. */
+    private static final Set<String> QUIET = Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
+
+    private static final String AGAIN = "failed EAGAIN";
+
+    private final StepChecker other;
+    private Machine machine;
+    private @Nullable Harm harm;
+
+    private ImpactRun(StepChecker other, Machine machine, @Nullable Harm harm) {
+        this.other = other;
+        this.machine = machine;
+        this.harm = harm;
+    }
+
+    /** Runs a diverging sequence to its end or its first user-visible effect; null if inconclusive. */
+    public static @Nullable ImpactRun of(Bounds bounds, Design design, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        ImpactRun after = null;
+        for (Op op : ops) {
+            if (after != null) {
+                if (after.harm != null) {
+                    return after;
+                }
+                if (after.step(op) == null) {
+                    return null;
+                }
+                continue;
+            }
+            Machine before = twin.machine();
+            Divergence divergence = twin.step(op);
+            if (divergence != null) {
+                after = divergence.failure() == FailureClass.CRASH ? null : of(twin, op, before, divergence);
+                if (after == null) {
+                    return null;
+                }
+            }
+        }
+        return after;
+    }
+
+    private static @Nullable ImpactRun of(Twin twin, Op op, Machine before, Divergence divergence) {
+        return entered(
+                twin.checker(),
+                op,
+                before,
+                new Outcome(twin.result(), twin.machine()),
+                divergence.implResult(twin.result().text()));
+    }
+
+    private static @Nullable ImpactRun entered(StepChecker other, Op op, Machine before, Outcome spec, String answer) {
+        boolean asked = Ops.kindOf(op).actor() != Actor.KERNEL;
+        if (asked
+                && spec.result() instanceof Result.Value
+                && !answer.equals(spec.result().text())) {
+            return new ImpactRun(
+                    other,
+                    before,
+                    Harm.read(Ops.kindOf(op).name(), spec.result().text(), answer));
+        }
+        boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
+        if (held) {
+            return new ImpactRun(other, before, Harm.taken(Ops.kindOf(op).name()));
+        }
+        Machine stored = stored(op, before, spec, answer);
+        if (stored == null) {
+            return null;
+        }
+        try {
+            Machine now = other.implMachine(stored);
+            return new ImpactRun(other, now, Harm.of(before, other.events(), now, other.implAccounting(stored)));
+        } catch (RuntimeException e) {
+            // The state is too corrupt to evaluate.
+            return null;
+        }
+    }
+
+    /** The potential user-visible effect of a run that diverges at its last step with no loss yet; null if none. */
+    public static @Nullable Harm risk(Bounds bounds, Design design, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        List<Machine> seen = new ArrayList<>();
+        Divergence divergence = null;
+        for (Op op : ops) {
+            seen.add(twin.machine());
+            divergence = divergence == null ? twin.step(op) : divergence;
+        }
+        if (divergence == null || divergence.step() != ops.size() || divergence.failure() == FailureClass.CRASH) {
+            return null;
+        }
+        String expected = twin.result().text();
+        String answer = divergence.implResult(expected);
+        StepChecker other = twin.checker();
+        try {
+            Machine now = other.implMachine(twin.machine());
+            // Retrying from an earlier state is a livelock.
+            if (answer.equals(AGAIN)
+                    && !expected.equals(AGAIN)
+                    && seen.stream().anyMatch(then -> other.implMachine(then).equals(then))) {
+                return Harm.endless(Ops.kindOf(ops.get(ops.size() - 1)).name());
+            }
+            boolean sameResult =
+                    answer.equals(expected) || (answer.startsWith("failed") && expected.startsWith("failed"));
+            return Harm.risk(seen.get(seen.size() - 1), twin.machine(), now, other.implAccounting(now), sameResult);
+        } catch (RuntimeException e) {
+            // The state is too corrupt to evaluate.
+            return null;
+        }
+    }
+
+    /** Whether the operation simulates an extra page reference held outside the model. */
+    private static boolean isBusy(Op op) {
+        return Ops.kindOf(op).args().stream()
+                .anyMatch(arg -> arg.name().equals("busy") && Boolean.TRUE.equals(arg.of(op)));
+    }
+
+    /** The state with the current record of user-space stores; null if neither has it. */
+    private static @Nullable Machine stored(Op op, Machine before, Outcome spec, String answer) {
+        if (answer.equals(spec.result().text())) {
+            return spec.machine();
+        }
+        boolean refused = answer.startsWith("failed") || answer.startsWith("rejected");
+        boolean quiet = refused
+                || Ops.kindOf(op).actor() != Actor.PROGRAM
+                || QUIET.contains(Ops.kindOf(op).path());
+        return quiet && !before.mms().any(mm -> moves(mm.call())) ? before : null;
+    }
+
+    /** Whether the call changes which values are stored at which addresses. */
+    private static boolean moves(@Nullable Call call) {
+        return call instanceof Call.Zapping
+                || call instanceof Call.Forking
+                || call instanceof Call.Moving
+                || call instanceof Call.Protecting;
+    }
+
+    /** The user-visible effect of the last step, or null. */
+    public @Nullable Harm harm() {
+        return harm;
+    }
+
+    /** Chooses the next operation for the current state; null if the chooser throws. */
+    public @Nullable Op next(Function<Machine, Op> choice) {
+        try {
+            return choice.apply(machine);
+        } catch (RuntimeException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Runs one step on specification and implementation, from the latter's state. Returns the specification's result,
+     * or null if the run has become inconclusive.
+     */
+    public @Nullable Result step(Op op) {
+        try {
+            Outcome spec = op.apply(machine);
+            Result answer = other.alone(op);
+            ImpactRun next = entered(other, op, machine, spec, answer.text());
+            if (next != null) {
+                machine = next.machine;
+                harm = next.harm;
+                return spec.result();
+            }
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            // An implementation with corrupt state may throw anything.
+        }
+        return null;
+    }
+}

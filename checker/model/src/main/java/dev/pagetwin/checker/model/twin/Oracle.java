@@ -1,0 +1,127 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.invariant.Invariant;
+import dev.pagetwin.spec.invariant.Invariants;
+import dev.pagetwin.spec.monitor.BlockChange;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.monitor.Monitor;
+import dev.pagetwin.spec.monitor.Monitors;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Checks states against all invariants, and hardware events against all monitors. Counts how often each precondition is
+ * met, to expose vacuous passes.
+ */
+public final class Oracle {
+    private final long[] invariants = new long[Invariants.ALL.size()];
+    private final long[] monitors = new long[Monitors.ALL.size()];
+    private final boolean[] met = new boolean[Monitors.ALL.size()];
+    private long monitored;
+    private @Nullable ReferenceCounts counted;
+    private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
+
+    /** The last state checked; cached because many steps change nothing. */
+    private @Nullable Machine judged;
+
+    private @Nullable Accounting judgedAccounting;
+    private List<String> judgedBroken = List.of();
+    private final long[] reached = new long[Invariants.ALL.size()];
+
+    /** The names of the violated invariants, assuming correct reference counts. */
+    public List<String> judge(Machine m) {
+        ReferenceCounts all = counted == null ? new ReferenceCounts(m.bounds()) : counted;
+        counted = all;
+        all.count(m);
+        return judge(m, all.accounting());
+    }
+
+    /** The names of the violated invariants, in catalogue order. */
+    public List<String> judge(Machine m, Accounting accounting) {
+        if (m == judged && Objects.equals(accounting, judgedAccounting)) {
+            for (int i = 0; i < invariants.length; i++) {
+                invariants[i] += reached[i];
+            }
+            return new ArrayList<>(judgedBroken);
+        }
+        List<String> broken = broken(m, accounting);
+        judged = m;
+        judgedAccounting = accounting;
+        judgedBroken = List.copyOf(broken);
+        return broken;
+    }
+
+    private List<String> broken(Machine m, Accounting accounting) {
+        List<String> broken = new ArrayList<>();
+        for (int i = 0; i < invariants.length; i++) {
+            Invariant invariant = Invariants.ALL.get(i);
+            Checks checks = new Checks();
+            invariant.judge(m, accounting, checks);
+            reached[i] = checks.reached();
+            invariants[i] += reached[i];
+            if (!checks.broken().isEmpty()) {
+                broken.add(invariant.name());
+            }
+        }
+        return broken;
+    }
+
+    /** The names of the monitors that a step's hardware events violate, in catalogue order. */
+    public List<String> judge(Machine before, List<HardwareEvent> events) {
+        List<String> broken = new ArrayList<>();
+        if (events.isEmpty()) {
+            return broken;
+        }
+        BlockChange.count(events, blocks);
+        for (int i = 0; i < monitors.length; i++) {
+            Monitor monitor = Monitors.ALL.get(i);
+            Checks checks = new Checks();
+            monitor.judge(before, events, checks);
+            monitors[i] += checks.reached();
+            met[i] = checks.reached() > 0;
+            monitored += checks.reached();
+            if (!checks.broken().isEmpty()) {
+                broken.add(monitor.name());
+            }
+        }
+        return broken;
+    }
+
+    /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
+    public long preconditions(int invariant) {
+        return invariants[invariant];
+    }
+
+    /** How often a monitor's precondition was met, by index in {@link Monitors#ALL}. */
+    public long monitored(int monitor) {
+        return monitors[monitor];
+    }
+
+    /** Whether the last events checked met a monitor's precondition, by index in {@link Monitors#ALL}. */
+    public boolean isMet(int monitor) {
+        return met[monitor];
+    }
+
+    /** How often the precondition of any {@link Monitor} was met. */
+    public long monitored() {
+        return monitored;
+    }
+
+    /** Reports the coverage counts. */
+    void report(Observer observer) {
+        for (int i = 0; i < invariants.length; i++) {
+            observer.judged(Invariants.ALL.get(i).name(), invariants[i]);
+        }
+        for (int i = 0; i < monitors.length; i++) {
+            observer.judged(Monitors.ALL.get(i).name(), monitors[i]);
+        }
+        blocks.forEach(observer::changed);
+    }
+}

@@ -1,0 +1,334 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.RepError;
+import dev.pagetwin.impl.Snapshot;
+import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.monitor.Agent;
+import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Checks a model kernel against the specification step by step: results, states, invariants and hardware event
+ * monitors, then internal consistency. The caller supplies the specification's state.
+ */
+public final class StepChecker {
+    private final Kernel kernel;
+    private final Abstraction abstraction;
+    private final Oracle oracle = new Oracle();
+    private final ReferenceCounts counted;
+    private final List<HardwareEvent> events = new ArrayList<>();
+
+    /** Registers as the kernel's hardware event listener. */
+    public StepChecker(Kernel kernel, Bounds bounds) {
+        Binding.check();
+        this.kernel = kernel;
+        this.abstraction = new Abstraction(kernel.view(), bounds);
+        this.counted = new ReferenceCounts(bounds);
+        kernel.setListener(listener(events, bounds));
+    }
+
+    private static HardwareListener listener(List<HardwareEvent> events, Bounds bounds) {
+        return new HardwareListener() {
+            @Override
+            public void allocated(int pfn) {
+                events.add(new HardwareEvent.Allocated(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void tagsWritten(int pfn) {
+                events.add(new HardwareEvent.TagsWritten(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void flagSet(int pfn) {
+                events.add(new HardwareEvent.FlagSet(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void tagsWrittenWithoutStorage(int pfn) {
+                events.add(new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void dataInvalidated(int block) {
+                events.add(new HardwareEvent.DataInvalidated(Pfn.of(block)));
+            }
+
+            @Override
+            public void blockReserved(int block) {
+                events.add(new HardwareEvent.BlockReserved(Pfn.of(block)));
+            }
+
+            @Override
+            public void tagsInvalidated(int pfn) {
+                events.add(new HardwareEvent.TagsInvalidated(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void storageFreed(int pfn) {
+                events.add(new HardwareEvent.StorageFreed(Pfn.of(pfn)));
+            }
+
+            @Override
+            public void mightSleep(boolean atomic) {
+                events.add(new HardwareEvent.MightSleep(atomic));
+            }
+
+            @Override
+            public void pteWritten(int mm, int va, long was, long now) {
+                events.add(new HardwareEvent.PteWritten(
+                        MmId.of(mm), Va.of(va),
+                        Abstraction.translation(bounds, was), Abstraction.translation(bounds, now)));
+            }
+
+            @Override
+            public void flushed(int mm, int first, int last, boolean devices) {
+                Set<Agent> agents = devices ? Set.of(Agent.values()) : Set.of(Agent.CPU);
+                events.add(new HardwareEvent.Flushed(MmId.of(mm), Va.of(first), Va.of(last), agents));
+            }
+        };
+    }
+
+    /** The implementation's current state, with the record of user-space stores copied from {@code spec}. */
+    public Machine implMachine(Machine spec) {
+        return abstraction.machine(spec);
+    }
+
+    /** The specification's state, updated with choices left to the implementation (contpte dirty bits). */
+    public Machine adopted(Machine spec) {
+        return abstraction.adopted(spec);
+    }
+
+    /** The implementation's current reference counts and leaked saved tags. */
+    public Accounting implAccounting(Machine spec) {
+        return abstraction.accounting(spec);
+    }
+
+    /** Implementation state that the specification does not model. */
+    public HiddenState hiddenState() {
+        return abstraction.hiddenState();
+    }
+
+    /** The raw PTEs, keyed by mm and virtual page. */
+    public Map<String, Long> words(Machine spec) {
+        return abstraction.words(spec);
+    }
+
+    /** Runs a step without comparison. Returns its result. */
+    public Result alone(Op op) {
+        events.clear();
+        Result answer = Abstraction.result(new Binding(op).ask(kernel));
+        seeBlocks();
+        return answer;
+    }
+
+    /** The last step's hardware events (PTE writes, TLB flushes, tag writes). */
+    public List<HardwareEvent> events() {
+        return List.copyOf(events);
+    }
+
+    /** The invariant checker and its coverage counts. */
+    public Oracle oracle() {
+        return oracle;
+    }
+
+    // ---- full check of one step
+
+    /**
+     * Runs on the implementation the step that the specification just took, and compares the two.
+     *
+     * @param before the specification's state before the step
+     * @param spec the specification's result and new state
+     * @param step the step number, from 1
+     * @return the first divergence, or null
+     */
+    public @Nullable Divergence step(Op op, Machine before, Outcome spec, long step, Compare compare) {
+        events.clear();
+        List<Difference> differences = new ArrayList<>();
+        try {
+            if (compare == Compare.STATE && !matchesExactly(before)) {
+                differences.addAll(differences("between steps / ", before, observe(before)));
+            }
+            boolean rejected = spec.result() instanceof Result.Rejected;
+            Snapshot was = compare == Compare.STATE && rejected && kernel.canSnapshot() ? kernel.snapshot() : null;
+            Result answer = Abstraction.result(new Binding(op).ask(kernel));
+            seeBlocks();
+            boolean same = answer.equals(spec.result())
+                    || answer.text().equals(spec.result().text());
+            if (!same) {
+                differences.add(new Difference("result", spec.result().text(), answer.text()));
+            }
+            if (compare == Compare.RESULTS) {
+                return differences.isEmpty()
+                        ? null
+                        : diverges(differences, broken(before, observe(spec.machine())), step);
+            }
+            Observed after = compare(spec.machine(), differences);
+            if (was != null && differences.isEmpty() && !was.equals(kernel.snapshot())) {
+                differences.add(new Difference("internal state", "as before the rejection", "changed"));
+            }
+            List<String> broken = broken(before, after);
+            if (!differences.isEmpty()) {
+                return diverges(differences, broken, step);
+            }
+            if (!broken.isEmpty()) {
+                return new Divergence(FailureClass.INVARIANT, (int) step, List.of(), List.copyOf(broken));
+            }
+            kernel.checkRep();
+            return null;
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return threw(e, step);
+        }
+    }
+
+    /** Returns the implementation's state, and adds its differences from {@code spec}. */
+    private Observed compare(Machine spec, List<Difference> differences) {
+        if (matchesExactly(spec)) {
+            return new Observed(spec, counted.accounting());
+        }
+        Observed impl = observe(spec);
+        differences.addAll(differences("", spec, impl));
+        return impl;
+    }
+
+    // ---- fast paths, for states known to match before the step
+
+    /**
+     * Runs a step and returns whether its result and hardware events are correct. If not, call {@link #step} from the
+     * same state for details.
+     */
+    public boolean resultMatches(Binding op, Machine before, Outcome spec) {
+        events.clear();
+        try {
+            boolean same = Abstraction.result(op.ask(kernel)).equals(spec.result());
+            seeBlocks();
+            return same && (events.isEmpty() || oracle.judge(before, events).isEmpty());
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    /**
+     * Whether state, reference counts and leaked tags match the specification and the internal consistency check
+     * passes. Does not check invariants.
+     */
+    public boolean isConsistent(Machine spec) {
+        try {
+            boolean agrees = matchesExactly(spec)
+                    || (abstraction.machine(spec).equals(spec)
+                            && abstraction.accounting(spec).equals(counted.accounting()));
+            if (agrees) {
+                kernel.checkRep();
+            }
+            return agrees;
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    /** Whether the counters that snapshots omit are correct. Equal snapshots can hide different counts. */
+    public boolean isCounted() {
+        try {
+            kernel.checkCounts();
+            return true;
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    /**
+     * Whether the implementation rejects the operation for the expected reason. The caller checks that the state is
+     * unchanged, and may do so once for many rejections.
+     */
+    public boolean isRejected(Binding op, Rejection expected) {
+        try {
+            return Abstraction.isRejected(op.ask(kernel), expected);
+        } catch (RuntimeException | AssertionError | LinkageError | StackOverflowError e) {
+            return false;
+        }
+    }
+
+    // ---- observation
+
+    /** Appends an event with the final state of each contpte block that the step wrote. */
+    private void seeBlocks() {
+        if (!abstraction.folds()) {
+            return;
+        }
+        Set<HardwareEvent> blocks = new LinkedHashSet<>();
+        for (HardwareEvent event : events) {
+            if (event instanceof HardwareEvent.PteWritten written) {
+                HardwareEvent block = abstraction.block(written);
+                if (block != null) {
+                    blocks.add(block);
+                }
+            }
+        }
+        events.addAll(blocks);
+    }
+
+    /** The implementation's state as read by {@link Abstraction}. */
+    private record Observed(Machine machine, Accounting accounting) {}
+
+    /** Compares without building the implementation's state. False does not prove a difference. */
+    private boolean matchesExactly(Machine spec) {
+        counted.count(spec);
+        return abstraction.matchesExactly(spec, counted);
+    }
+
+    private Observed observe(Machine spec) {
+        Machine machine = abstraction.machine(spec);
+        // The oracle recognises an unchanged state by its identity, and does not judge it again.
+        return new Observed(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
+    }
+
+    private List<Difference> differences(String prefix, Machine spec, Observed impl) {
+        counted.count(spec);
+        Accounting derived = counted.accounting();
+        if (impl.machine().equals(spec) && impl.accounting().equals(derived)) {
+            return List.of();
+        }
+        List<Difference> found = new ArrayList<>(TreeDiff.between(spec, impl.machine()));
+        found.addAll(TreeDiff.between(derived, impl.accounting()));
+        return found.stream()
+                .map(d -> new Difference(prefix + d.path(), d.spec(), d.impl()))
+                .toList();
+    }
+
+    private List<String> broken(Machine before, Observed after) {
+        List<String> broken = oracle.judge(after.machine(), after.accounting());
+        broken.addAll(oracle.judge(before, events));
+        return broken;
+    }
+
+    private static Divergence diverges(List<Difference> differences, List<String> broken, long step) {
+        return new Divergence(FailureClass.DIVERGENCE, (int) step, List.copyOf(differences), List.copyOf(broken));
+    }
+
+    private static Divergence threw(Throwable e, long step) {
+        Unsupported.rethrow(e);
+        boolean rep = e instanceof RepError;
+        Difference difference = rep
+                ? new Difference("representation", "consistent", String.valueOf(e.getMessage()))
+                : new Difference("exception", "none", Thrown.text(e));
+        FailureClass failure = rep ? FailureClass.REPRESENTATION : FailureClass.CRASH;
+        return new Divergence(failure, (int) step, List.of(difference), List.of());
+    }
+}

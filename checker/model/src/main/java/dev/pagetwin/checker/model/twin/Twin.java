@@ -1,0 +1,97 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.op.Op;
+import java.util.ArrayList;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * Runs the specification and an implementation in lockstep. After each step it checks results, states, invariants and
+ * hardware event monitors, then internal consistency. Before each step it checks that nothing changed since the last.
+ * The first divergence ends the run.
+ */
+public final class Twin {
+    private final Compare compare;
+    private final Observer observer;
+    private final StepChecker other;
+    private Machine machine;
+    private Result result = Result.OK;
+    private long steps;
+    private boolean diverged;
+
+    /** Boots the specification and the implementation. */
+    public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
+        this(bounds, design.boot(bounds), compare, observer);
+    }
+
+    /** Uses a kernel that has just booted. */
+    public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
+        this.compare = compare;
+        this.observer = observer;
+        this.machine = Machine.boot(bounds);
+        this.other = new StepChecker(kernel, bounds);
+    }
+
+    /** Runs the operations until the first divergence. */
+    public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops) {
+        Twin twin = new Twin(bounds, design, compare, Observer.NONE);
+        List<Result> results = new ArrayList<>();
+        for (Op op : ops) {
+            Divergence divergence = twin.step(op);
+            results.add(twin.result);
+            if (divergence != null) {
+                return new Run(List.copyOf(ops.subList(0, results.size())), List.copyOf(results), divergence);
+            }
+        }
+        return new Run(List.copyOf(ops), List.copyOf(results), null);
+    }
+
+    /** The specification's current state. */
+    public Machine machine() {
+        return machine;
+    }
+
+    /** The implementation under test. */
+    public StepChecker checker() {
+        return other;
+    }
+
+    /** The specification's result of the last step. */
+    public Result result() {
+        return result;
+    }
+
+    /** The implementation's current state, in the specification's types. */
+    public Machine implMachine() {
+        return other.implMachine(machine);
+    }
+
+    /** Reports property coverage to the observer. Call once, at the end of a run. */
+    public void report() {
+        other.oracle().report(observer);
+    }
+
+    /** Runs one step on specification and implementation. Returns the divergence, which ends the run, or null. */
+    public @Nullable Divergence step(Op op) {
+        if (diverged) {
+            throw new IllegalStateException("the run is over");
+        }
+        steps++;
+        Machine before = machine;
+        Outcome outcome = op.apply(before);
+        machine = outcome.machine();
+        result = outcome.result();
+        observer.stepped(before, op, result);
+        Divergence divergence = other.step(op, before, outcome, steps, compare);
+        diverged = divergence != null;
+        if (!diverged && compare == Compare.STATE) {
+            machine = other.adopted(machine);
+        }
+        return divergence;
+    }
+}

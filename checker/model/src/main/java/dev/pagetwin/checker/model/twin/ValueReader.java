@@ -1,0 +1,57 @@
+package dev.pagetwin.checker.model.twin;
+
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.IdMap;
+import java.lang.reflect.RecordComponent;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/** Traverses states by reflection, so that reports need not know their fields. */
+public final class ValueReader {
+    private ValueReader() {}
+
+    /**
+     * Flattens a state to text values by path, such as {@code mm A / pte v0}, including empty ones. A record without
+     * map fields is one value.
+     */
+    public static Map<String, String> parts(Record state) {
+        Map<String, String> parts = new LinkedHashMap<>();
+        parts("", state, parts);
+        return parts;
+    }
+
+    private static void parts(String path, Record record, Map<String, String> parts) {
+        for (RecordComponent component : Records.components(record)) {
+            Object value = Records.get(record, component);
+            String name = TreeDiff.label(component);
+            if (value instanceof IdMap<?, ?> map) {
+                String one = TreeDiff.ONE.getOrDefault(name, name);
+                entries(path.isEmpty() ? one : path + " / " + one, map, parts);
+            } else {
+                part(path.isEmpty() ? name : path + " / " + name, value, parts);
+            }
+        }
+    }
+
+    private static <K extends Id, V> void entries(String path, IdMap<K, V> map, Map<String, String> parts) {
+        map.universe().forEach(id -> part(path + " " + id.symbol(), map.get(id), parts));
+    }
+
+    private static void part(String path, @Nullable Object value, Map<String, String> parts) {
+        if (value instanceof Record record && hasMaps(record)) {
+            parts(path, record, parts);
+        } else {
+            parts.put(path, ValueText.text(value));
+        }
+    }
+
+    private static boolean hasMaps(Record record) {
+        for (RecordComponent component : Records.components(record)) {
+            if (component.getType() == IdMap.class) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

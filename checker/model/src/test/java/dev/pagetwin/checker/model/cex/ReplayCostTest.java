@@ -1,0 +1,79 @@
+package dev.pagetwin.checker.model.cex;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.cex.Counterexample.Step;
+import dev.pagetwin.checker.model.shrink.ShrinkBudget;
+import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.FailureClass;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Boundary tests of the resource limits for counterexample files. */
+class ReplayCostTest {
+    private static final Bounds TINY = bounds(1, 1, 1);
+
+    private static Bounds bounds(int mms, int vas, int granules) {
+        return new Bounds(mms, vas, 1, 1, granules, 1, 1, Profile.DEFAULT);
+    }
+
+    private static Counterexample cex(Bounds bounds, int steps) throws CexException {
+        Counterexample sample = Counterexamples.parse("sample", Samples.TEXT);
+        List<Step> all = Collections.nCopies(steps, sample.steps().get(0));
+        return new Counterexample(
+                sample.id(),
+                sample.title(),
+                sample.design(),
+                sample.bug(),
+                sample.preset(),
+                bounds,
+                sample.compare(),
+                new Minimal(steps, null, Minimal.Claim.UNFINISHED),
+                sample.source(),
+                sample.description(),
+                all,
+                new Divergence(FailureClass.DIVERGENCE, steps, List.of(), List.of()),
+                null,
+                sample.why());
+    }
+
+    @Test
+    void aReplayOfTheMostStepsIsTakenAndOneOfOneMoreIsNot() throws CexException {
+        assertThat(ReplayCost.step(TINY)).isEqualTo(20_282);
+        assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_215))).isNull();
+        assertThat(ReplayCost.tooLongToReplay(cex(TINY, 1_216)))
+                .isEqualTo(
+                        "found 30014763904 comparisons in its replay (steps 1216, state elements 5), expected at most 30000000000");
+    }
+
+    @Test
+    void boundsTheCostOfShow() throws CexException {
+        Bounds wide = bounds(25, 1_000, 1);
+        assertThat(ReplayCost.places(wide)).isEqualTo(25_004);
+        assertThat(ReplayCost.tooLargeToShow(cex(wide, 158))).isNull();
+        assertThat(ReplayCost.tooLargeToShow(cex(wide, 159)))
+                .isEqualTo(
+                        "found 4000640 state elements to show (steps 159, state elements 25004), expected at most 4000000");
+    }
+
+    @Test
+    void theLargestMachineIsCountedWithoutOverflow() throws CexException {
+        Bounds largest = new Bounds(26, 1024, 1024, 1024, 4096, 16, 16, Profile.DEFAULT).withOffsets(1024);
+        Counterexample cex = cex(largest, Texts.STEPS);
+        assertThat(ReplayCost.tooLongToReplay(cex))
+                .startsWith("found 1805239705920000 ")
+                .endsWith("(steps 10000, state elements 8418304), expected at most 30000000000");
+        assertThat(ReplayCost.tooLargeToShow(cex)).isNotNull();
+        assertThat(ReplayCost.tooManyOperations(cex)).isNotNull();
+        assertThat(ReplayCost.shrinking(largest, Texts.STEPS)).isEqualTo(new ShrinkBudget(5));
+    }
+
+    @Test
+    void anOrdinaryRunIsMinimisedAsLongAsEver() {
+        assertThat(ReplayCost.shrinking(TINY, 493)).isEqualTo(ShrinkBudget.DEFAULT);
+        assertThat(ReplayCost.shrinking(TINY, 494).trials()).isEqualTo(99_807);
+    }
+}

@@ -1,0 +1,29 @@
+package dev.pagetwin.checker.model.design;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.search.pair.Exploration;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
+import java.util.Objects;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the alternatives discussed for the 2020 MTE series; {@link ConsideredDesignsLargeTest} uses larger presets. */
+class ConsideredDesignsTest {
+    @ParameterizedTest
+    @ValueSource(strings = "tiny-migrate")
+    void tagsMayGoBackToThePageInTheSwapCacheIfTheyAreSavedAgain(String preset) throws IOException {
+        check(preset);
+    }
+
+    static void check(String preset) throws IOException {
+        Question question = Question.all(Objects.requireNonNull(Presets.named(preset)), Mte2020Design.CACHED, false);
+        ExplorationResult explored = Exploration.of(question, Options.defaults());
+        assertThat(explored.failing()).isNull();
+        assertThat(explored.isExhausted()).isTrue();
+    }
+}

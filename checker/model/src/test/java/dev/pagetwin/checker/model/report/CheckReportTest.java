@@ -1,0 +1,80 @@
+package dev.pagetwin.checker.model.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.model.search.Coverage;
+import dev.pagetwin.checker.model.search.PresetRow;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.OpKind;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class CheckReportTest {
+    private static final Replayed HELD = new Replayed(1, 1, List.of(), Map.of("a-bug", true), false, Map.of());
+
+    private static CheckReport report(Coverage coverage, Replayed replayed) {
+        List<PresetRow> rows = List.of(new PresetRow("tiny-swap", 1, 37, 1_000_000));
+        return new CheckReport(
+                "mte", 0, "37 steps", replayed, List.of(), rows, coverage, null, 1_000_000, false, List.of());
+    }
+
+    /** Everything once, but for the operations with these names. */
+    private static Coverage everything(String... without) {
+        Preset preset = Objects.requireNonNull(Presets.named("small-mix"));
+        Coverage coverage = new Coverage();
+        for (OpKind kind : Ops.KINDS) {
+            Op op = kind.all(preset.bounds().withOrder(1)).get(0);
+            boolean left = List.of(without).contains(kind.name());
+            Result result = left ? new Result.Rejected(Rejection.NO_SUCH_MM) : Result.OK;
+            coverage.stepped(Machine.boot(preset.bounds()), op, result);
+        }
+        CheckReport.properties().forEach(name -> coverage.judged(name, 1));
+        return coverage;
+    }
+
+    @Test
+    void holdsIfEverythingWasReached() {
+        CheckReport report = report(everything(), HELD);
+        assertThat(report.verdict()).isEqualTo(Verdict.PASS);
+        assertThat(report.sentence())
+                .isEqualTo(
+                        "PASS: " + Ops.KINDS.size() + " random steps in 1 preset without a divergence, 1 bug caught");
+    }
+
+    @Test
+    void isIncompleteIfSomethingWasOnlyRejected() {
+        CheckReport report = report(everything("load", "ldg"), HELD);
+        assertThat(report.verdict()).isEqualTo(Verdict.INCONCLUSIVE);
+        assertThat(report.sentence()).isEqualTo("INCONCLUSIVE: not covered within the budget: load, ldg");
+    }
+
+    @Test
+    void requiresNoOperationThatItsPresetsDisable() {
+        CheckReport report = report(everything("fork", "pmd.fault"), HELD);
+        assertThat(report.verdict()).isEqualTo(Verdict.PASS);
+    }
+
+    @Test
+    void isIncompleteIfABugHasNoCounterexample() {
+        Replayed replayed = new Replayed(0, 0, List.of(), Map.of("a-bug", false), false, Map.of());
+        assertThat(report(everything(), replayed).sentence())
+                .isEqualTo("INCONCLUSIVE: bugs without a counterexample: a-bug");
+    }
+
+    @Test
+    void divergesIfACounterexampleDoesNotHold() {
+        Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), false, Map.of());
+        CheckReport report = report(everything(), replayed);
+        assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
+        assertThat(CheckJson.of(report).toString()).contains("a.cex: wrong");
+    }
+}

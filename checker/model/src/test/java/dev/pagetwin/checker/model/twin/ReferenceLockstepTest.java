@@ -1,0 +1,80 @@
+package dev.pagetwin.checker.model.twin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.design.ContpteDesign;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.search.Generator;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.op.Mmap;
+import dev.pagetwin.spec.op.ZeroPage;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.Va;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The reference passes in every preset, and with real page sizes. */
+class ReferenceLockstepTest {
+
+    @TestFactory
+    Stream<DynamicTest> theReferenceAgreesInEveryPreset() {
+        return Presets.ALL.stream()
+                .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
+                    Generator generator = new Generator(preset);
+                    IntStream.range(0, 3).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
+                }));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> contpteAgreesInEveryPreset() {
+        return Presets.ALL.stream()
+                .filter(preset -> preset.bounds().contPtes() > 1)
+                .map(preset -> DynamicTest.dynamicTest(preset.name(), () -> {
+                    Generator generator = new Generator(preset);
+                    IntStream.range(0, 3).forEach(seed -> agrees(preset, generator, seed, ContpteDesign.MERGED));
+                }));
+    }
+
+    @Test
+    void theZeroPageIsNotTheFirstFrame() {
+        Preset small = Objects.requireNonNull(Presets.named("small-mix"));
+        writesToTheZeroPage(small.bounds().withCont(2));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"real, 256", "real, 1024", "medium, 256"})
+    void theReferenceAgreesWithRealPageSizes(String name, int granules) {
+        Preset named = Objects.requireNonNull(Presets.named(name));
+        Preset preset = named.withBounds(named.bounds().withGranules(granules));
+        Generator generator = new Generator(preset);
+        IntStream.range(0, 15).forEach(seed -> agrees(preset, generator, seed, Designs.reference()));
+    }
+
+    private static void writesToTheZeroPage(Bounds bounds) {
+        Twin twin = new Twin(bounds, ContpteDesign.PER_PAGE, Compare.STATE, Observer.NONE);
+        MmId mm = MmId.of(0);
+        Va va = Va.of(0);
+        assertThat(twin.step(new Mmap(mm, va, 1, Prot.RW, true))).isNull();
+        assertThat(twin.step(new ZeroPage.Fault(mm, va))).isNull();
+        assertThat(twin.step(new ZeroPage.Cow(mm, va, Pfn.of(0)))).isNull();
+    }
+
+    private static void agrees(Preset preset, Generator generator, int seed, Design design) {
+        Bounds bounds = preset.bounds();
+        Twin twin = new Twin(bounds, design, Compare.STATE, Observer.NONE);
+        Generator.RandomRun randomRun = generator.randomRun(seed);
+        for (int i = 0; i < 60; i++) {
+            assertThat(twin.step(randomRun.next(twin.machine()))).isNull();
+        }
+    }
+}

@@ -1,2 +1,0 @@
-/** Tag management designs: the reference, its variants and user-supplied classes. */
-package dev.pagetwin.checker.design;

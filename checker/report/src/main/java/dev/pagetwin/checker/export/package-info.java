@@ -1,2 +1,0 @@
-/** Report formats: text, JSON, HTML, KTAP, JUnit XML, SARIF and ITF. */
-package dev.pagetwin.checker.export;

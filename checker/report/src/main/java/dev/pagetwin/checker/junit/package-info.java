@@ -1,2 +1,0 @@
-/** Lockstep tests for use in other projects. Requires jqwik. */
-package dev.pagetwin.checker.junit;

@@ -1,2 +1,0 @@
-/** Text and JSON reports. These classes return their output and never print. */
-package dev.pagetwin.checker.report;

@@ -1,0 +1,103 @@
+package dev.pagetwin.checker.spark;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.bug.SeededBug;
+import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.engine.Options;
+import dev.pagetwin.checker.model.engine.ProgressListener;
+import dev.pagetwin.checker.model.search.DesignName;
+import dev.pagetwin.checker.model.search.cluster.SearchCluster;
+import dev.pagetwin.checker.model.search.pair.CountsLargeTest;
+import dev.pagetwin.checker.model.search.pair.Exploration;
+import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import dev.pagetwin.checker.model.search.pair.PairModel;
+import dev.pagetwin.checker.model.search.pair.PairModelSource;
+import dev.pagetwin.checker.model.search.pair.Question;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.preset.Preset;
+import dev.pagetwin.spec.preset.Presets;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Runs the searches of {@link CountsLargeTest} on Spark and compares full results, including traces. */
+class CountsOnSparkTest extends CountsLargeTest {
+    private static final DesignName REFERENCE =
+            new DesignName(null, Designs.reference().name(), List.of());
+    private static final int ONE_BUG_IN = 6;
+
+    private static Here here = new Here(3);
+
+    @AfterAll
+    static void close() throws IOException {
+        here.close();
+    }
+
+    private static PairModelSource recipe(Question question, @Nullable String only) {
+        Design design = question.design();
+        DesignName name = design == null
+                ? null
+                : only == null ? new DesignName(null, design.name(), List.of()) : new DesignName(only, "", List.of());
+        return new PairModelSource(
+                question.preset().name(), name, REFERENCE, question.symmetry(), question.depth(), only);
+    }
+
+    private static ExplorationResult answer(Question question, @Nullable String only, SearchCluster cluster)
+            throws IOException {
+        PairModelSource recipe = recipe(question, only);
+        assertThat(recipe.model().name()).isEqualTo(new PairModel(question).name());
+        return Exploration.of(
+                question, Options.defaults(), (model, options) -> cluster.explore(recipe, ProgressListener.NONE));
+    }
+
+    @Override
+    protected ExplorationResult answer(Question question, Options options) throws IOException {
+        return answer(question, null, here.cluster());
+    }
+
+    @Test
+    @Override
+    protected void theNumberOfWorkersChangesNoCount() throws IOException {
+        Preset preset = Objects.requireNonNull(Presets.named("tiny-unmap"));
+        Question question = Question.all(preset, Designs.reference(), true);
+        String local = Exploration.of(question, Options.defaults()).outcome().toString();
+        here.close();
+        for (int shards : new int[] {1, 2, 5}) {
+            try (Here other = new Here(shards)) {
+                assertThat(answer(question, null, other.cluster()).outcome())
+                        .as(shards + " shards")
+                        .hasToString(local);
+            }
+        }
+    }
+
+    static Stream<SeededBug> someBugs() {
+        List<SeededBug> tiny = SeededBugs.ALL.stream()
+                .filter(bug -> bug.preset().startsWith("tiny-") && bug.compare() == Compare.STATE)
+                .toList();
+        return IntStream.range(0, tiny.size()).filter(i -> i % ONE_BUG_IN == 0).mapToObj(tiny::get);
+    }
+
+    @ParameterizedTest
+    @MethodSource("someBugs")
+    void aBugHasTheTraceThatItHasHere(SeededBug bug) throws IOException {
+        Preset preset = Objects.requireNonNull(Presets.named(bug.preset()));
+        Question question = Question.all(preset, bug.design(), true)
+                .onlyMatching(bug::shownBy)
+                .within(bug.shortest());
+        ExplorationResult local = Exploration.of(question, Options.defaults());
+        ExplorationResult spark = answer(question, bug.id(), here.cluster());
+        assertThat(spark.failing()).hasSize(bug.shortest()).isEqualTo(local.failing());
+        assertThat(spark.outcome()).hasToString(local.outcome().toString());
+    }
+}

@@ -1,0 +1,162 @@
+package dev.pagetwin.checker.spark;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.cli.Ran;
+import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.linux.setup.FakeCache;
+import dev.pagetwin.checker.linux.vm.FakeVmServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Commands print the same output on a cluster as locally, or a one-line error. */
+class SparkCommandsTest {
+    @TempDir
+    private Path temp;
+
+    private static void bad(String line, Object... args) {
+        Ran ran = Ran.of(args);
+        assertThat(ran.err()).isEqualTo("pagetwin: " + line + System.lineSeparator());
+        assertThat(ran.out()).isEmpty();
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+    }
+
+    private static Object[] explore(Object... more) {
+        Object[] args = new Object[5 + more.length];
+        System.arraycopy(new Object[] {"explore", "--preset", "tiny-adi-protect", "--engine", "spark"}, 0, args, 0, 5);
+        System.arraycopy(more, 0, args, 5, more.length);
+        return args;
+    }
+
+    /** The output without timings. */
+    private static String plain(String out) {
+        return out.replaceAll("\"(seconds|\\w+PerSecond|bytes\\w*|subject|nanos)\": .*", "");
+    }
+
+    @Test
+    void mastersThatCannotBeUsedAreRefusedInOneLine() throws IOException {
+        String saved = temp.resolve("saved").toString();
+        bad(
+                "--master mesos: cannot be used, Could not parse Master URL: 'mesos'",
+                explore("--master", "mesos", "--checkpoint", saved));
+        bad(
+                "--master spark://127.0.0.1:1: found no server (Connection refused), expected a master",
+                explore("--master", "spark://127.0.0.1:1", "--checkpoint", saved));
+        bad(
+                "--master spark://127.0.0.1:1: found no --checkpoint, expected a directory that all of its nodes share, to "
+                        + "recover from executor failures",
+                explore("--master", "spark://127.0.0.1:1"));
+    }
+
+    @Test
+    void aCheckpointThatCannotBeMadeIsRefusedInOneLine() throws IOException {
+        Path file = Files.writeString(temp.resolve("file"), "not a directory");
+        Ran ran = Ran.of(explore("--checkpoint", file.resolve("below")));
+        assertThat(ran.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(ran.err()).startsWith("pagetwin: --checkpoint " + file).hasLineCount(1);
+        bad(
+                "--checkpoint nowhere://there: cannot be used, No FileSystem for scheme \"nowhere\"",
+                explore("--checkpoint", "nowhere://there"));
+    }
+
+    @Test
+    void optionsThatSparkCannotUseAreRefused() {
+        bad("--threads: found --engine spark too, which cannot use it", explore("--threads", "3"));
+        bad("--shards: found 5000, expected at most 4096", explore("--shards", "5000"));
+        bad("--conf x: expected KEY=VALUE", explore("--conf", "x"));
+        bad(
+                "--engine spark: found no --steps, expected a number of them: how far a time goes depends on the machines",
+                "check",
+                "--engine",
+                "spark");
+        bad(
+                "--engine flink: found an unknown engine, expected local or spark",
+                "explore",
+                "--preset",
+                "tiny-adi-protect",
+                "--engine",
+                "flink");
+    }
+
+    @Test
+    void exploreGivesTheSameResultForAnyShardCount() {
+        Ran here = Ran.of("explore", "--preset", "tiny-adi-protect", "--json");
+        for (int shards : new int[] {1, 3, 64}) {
+            Ran there = Ran.of(explore("--json", "--shards", shards));
+            assertThat(there.err()).isEmpty();
+            assertThat(plain(there.out())).isEqualTo(plain(here.out()));
+            assertThat(there.code()).isEqualTo(here.code());
+        }
+    }
+
+    @Test
+    void aKernelGivesTheSameFailure() throws IOException {
+        FakeCache.fill(temp);
+        Path caught = Files.createDirectory(temp.resolve("caught"));
+        Ran.committed(caught, "adi-zap-leaks-tags");
+        List<String> check = List.of(
+                "check",
+                "--kernel=6.12",
+                "--no-sandbox",
+                "--append=warn",
+                "--strategy=random",
+                "--steps=4",
+                "--seed=1",
+                "--cache=" + temp,
+                "--out=" + temp,
+                "--counterexamples=" + caught);
+        Ran here = Ran.of(Stream.concat(check.stream(), Stream.of("--threads=2", "--resume=" + temp.resolve("local")))
+                .toArray());
+        assertThat(here.out()).contains("FAIL: WARNING in made_up");
+        assertThat(Ran.of(
+                        Stream.concat(check.stream(), Stream.of("--engine=spark", "--resume=" + temp.resolve("saved")))
+                                .toArray()))
+                .isEqualTo(here);
+    }
+
+    @Test
+    void aKernelHasTheSameStates() throws IOException {
+        FakeCache.fill(temp, "lost-data on fork, exit, read");
+        List<String> explore = List.of(
+                "explore", "--kernel=6.12", "--no-sandbox", "--state=default", "--cache=" + temp, "--out=" + temp);
+        FakeVmServer server = new FakeVmServer(temp);
+        try (server) {
+            Ran here = Ran.of(explore.toArray());
+            assertThat(here.out()).contains("breadth-first", "FAIL: lost data");
+            assertThat(Ran.of(Stream.concat(explore.stream(), Stream.of("--engine=spark"))
+                            .toArray()))
+                    .isEqualTo(here);
+        }
+    }
+
+    @Test
+    void aCheckReachesTheSame() throws IOException {
+        Path caught = Files.createDirectory(temp.resolve("caught"));
+        Ran.committed(caught, "unuse-forgets-restore");
+        Object[] args = {
+            "check",
+            "--preset",
+            "tiny-swap",
+            "--preset",
+            "tiny-fork",
+            "--steps",
+            "50001",
+            "--json",
+            "--out",
+            temp,
+            "--counterexamples",
+            caught
+        };
+        Object[] spark = new Object[args.length + 4];
+        System.arraycopy(args, 0, spark, 0, args.length);
+        System.arraycopy(new Object[] {"--engine", "spark", "--shards", 3}, 0, spark, args.length, 4);
+        assertThat(plain(Ran.of(spark).out()))
+                .isEqualTo(plain(Ran.of(args).out()))
+                .contains("50001");
+    }
+}
