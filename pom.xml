@@ -281,6 +281,10 @@
       <artifactId>checker-qual</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apiguardian</groupId>
+      <artifactId>apiguardian-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -462,8 +466,9 @@
                 <dependency>com.google.code.gson:gson</dependency>
               </ignoredNonTestScopedDependencies>
               <ignoredUnusedDeclaredDependencies>
-                <!-- Annotations alone, of which class files keep no trace, and not in every module. -->
+                <!-- Annotations alone, and not in every module. -->
                 <dependency>org.checkerframework:checker-qual</dependency>
+                <dependency>org.apiguardian:apiguardian-api</dependency>
                 <!-- Brings the API, its parameters and the engine along, which stand below. -->
                 <dependency>org.junit.jupiter:junit-jupiter</dependency>
                 <!-- Brings the API and the engine along; not every module has properties. -->
@@ -541,7 +546,6 @@
                 <execution>
                   <id>default-compile</id>
                   <configuration>
-                    <fork>true</fork>
                     <annotationProcessorPaths>
                       <path>
                         <groupId>org.checkerframework</groupId>
@@ -553,22 +557,10 @@
                       <annotationProcessor>org.checkerframework.checker.nullness.NullnessChecker</annotationProcessor>
                     </annotationProcessors>
                     <compilerArgs combine.children="append">
-                      <!-- Map.get may always return null. The analysis of keys would trust one that was removed. -->
-                      <arg>-AKeyForSubchecker_skipDefs=.*</arg>
+                      <!-- No code here declares the keys of a map. -->
+                      <arg>-AsuppressWarnings=keyfor</arg>
                       <!-- A busy machine must not cause a warning. -->
                       <arg>-AslowTypecheckingSeconds=3600</arg>
-                      <arg>-J-XX:+UseSerialGC</arg>
-                      <arg>-J-XX:TieredStopAtLevel=1</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>
@@ -577,6 +569,27 @@
           </plugins>
         </pluginManagement>
         <plugins>
+          <plugin>
+            <!-- The compiler plugin would take the classes of a default build for up to date, and check nothing. -->
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
             <version>${source-plugin.version}</version>

@@ -94,6 +94,12 @@
                       <exclude>META-INF/LICENSE.txt</exclude>
                     </excludes>
                   </filter>
+                  <filter>
+                    <artifact>org.apiguardian:*</artifact>
+                    <excludes>
+                      <exclude>META-INF/LICENSE</exclude>
+                    </excludes>
+                  </filter>
                 </filters>
               </configuration>
             </execution>

@@ -58,7 +58,7 @@
                   </annotationProcessors>
                   <compilerArgs combine.children="append">
                     <arg>-Astubs=${project.basedir}/src/main/checker</arg>
-                    <arg>-ASubtypingChecker_quals=dev.pagetwin.spec.id.IdUnknown,dev.pagetwin.spec.id.PfnNo,dev.pagetwin.spec.id.SlotNo,dev.pagetwin.spec.id.VpnNo,dev.pagetwin.spec.id.IdBottom</arg>
+                    <arg>-Aquals=dev.pagetwin.spec.id.IdUnknown,dev.pagetwin.spec.id.PfnNo,dev.pagetwin.spec.id.SlotNo,dev.pagetwin.spec.id.VpnNo,dev.pagetwin.spec.id.IdBottom</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

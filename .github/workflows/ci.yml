@@ -33,7 +33,7 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/pagetwin
-          key: kernel-${{ hashFiles('checker/kernel/src/main/resources/**', 'checker/linux/src/main/resources/**/build/*') }}
+          key: kernel-${{ hashFiles('checker/linux/src/main/resources/**') }}
       - run: .ci/run
 
   nightly:

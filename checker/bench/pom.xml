@@ -53,7 +53,6 @@
             <id>default-compile</id>
             <!-- JMH's processor takes the place of the Checker Framework, since JMH sets the fields of a benchmark. -->
             <configuration>
-              <fork>false</fork>
               <annotationProcessorPaths>
                 <path>
                   <groupId>org.openjdk.jmh</groupId>

@@ -61,6 +61,29 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>only-the-model</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>dev.pagetwin:pagetwin-linux</exclude>
+                    <exclude>run.endive</exclude>
+                    <exclude>info.picocli</exclude>
+                  </excludes>
+                  <message>A user's tests must get no QEMU, WebAssembly or command-line code</message>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -19,6 +19,8 @@
   <description>Explores and hunts on the machines of an Apache Spark cluster: mvn -B verify -Pspark</description>
 
   <properties>
+    <!-- CountsOnSparkTest inherits the tags of the searches on threads. -->
+    <excludedGroups>qemu</excludedGroups>
     <!-- Types in the Spark API come from its transitive dependencies. -->
     <mdep.analyze.skip>true</mdep.analyze.skip>
     <!-- Spark dependencies use annotations whose classes are not on the class path. -->

@@ -2,6 +2,7 @@ package dev.pagetwin.impl;
 
 import dev.pagetwin.spec.id.SlotNo;
 import java.util.List;
+import org.apiguardian.api.API;
 
 /**
  * The dimensions of a modelled kernel. Counts are at least 1 unless noted.
@@ -17,6 +18,7 @@ import java.util.List;
  * @param cont {@code CONT_PTES}, a power of two; 1 disables contpte
  * @param regions tag storage regions that may be reused for data; empty if every frame has dedicated tag storage
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public record Geometry(
         int mms,
         int vas,

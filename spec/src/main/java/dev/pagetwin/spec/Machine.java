@@ -17,6 +17,7 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.function.UnaryOperator;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -31,6 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param slots every swap slot
  * @param devices the swap devices
  */
+@API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public record Machine(
         Bounds bounds,
         IdMap<MmId, Mm> mms,

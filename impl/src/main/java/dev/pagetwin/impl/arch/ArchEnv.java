@@ -4,9 +4,11 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Kernel services available to an {@link ArchHooks} implementation. */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public interface ArchEnv {
     /** The size of the kernel; {@link Geometry#tagBytes} is the size of a page's packed tags. */
     Geometry geometry();

@@ -5,6 +5,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.Consumer;
+import org.apiguardian.api.API;
 
 /**
  * The architecture hooks called by core mm, one method per call site. An implementation is called a <em>design</em>.
@@ -17,6 +18,7 @@ import java.util.function.Consumer;
  *
  * <p>Decode PTEs with {@link dev.pagetwin.impl.mm.PteCodec}.
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public interface ArchHooks {
     /** Supplies the kernel services. Called once, before any other hook. */
     void attach(ArchEnv env);

@@ -1,6 +1,9 @@
 package dev.pagetwin.impl.arch;
 
+import org.apiguardian.api.API;
+
 /** The state of a page that {@link ArchEnv#has} can test. Unless it says otherwise, a flag is that of the folio. */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public enum PageFlag {
     LOCKED,
     DIRTY,

@@ -3,6 +3,7 @@ package dev.pagetwin.impl.mm;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
+import org.apiguardian.api.API;
 
 /**
  * Encodes and decodes PTEs. A PTE is a {@code long}, laid out as an arm64 stage 1 page descriptor. The encoding is
@@ -46,6 +47,7 @@ import dev.pagetwin.spec.id.Prot;
  *   <tr><td>45</td><td>the PTE that it replaces was dirty</td></tr>
  * </table>
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public final class PteCodec {
     /** The empty PTE. */
     public static final long NONE = 0;

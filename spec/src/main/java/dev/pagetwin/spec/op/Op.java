@@ -4,6 +4,7 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Rejection;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The interface shares the operations' package because sealing across packages needs a named module.
  */
+@API(status = API.Status.EXPERIMENTAL, since = "1.0")
 public sealed interface Op
         permits Mmap,
                 Munmap,

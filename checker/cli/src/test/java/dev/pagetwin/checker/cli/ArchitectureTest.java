@@ -82,7 +82,7 @@ class ArchitectureTest {
                 .resideInAPackage("dev.pagetwin.spec..")
                 .should()
                 .onlyDependOnClassesThat()
-                .resideInAnyPackage("dev.pagetwin.spec..", "java..", "org.checkerframework..")
+                .resideInAnyPackage("dev.pagetwin.spec..", "java..", "org.apiguardian..", "org.checkerframework..")
                 .check(CLASSES);
     }
 
@@ -97,6 +97,7 @@ class ArchitectureTest {
                         "dev.pagetwin.impl..",
                         "dev.pagetwin.spec.id",
                         "org.eclipse.collections..",
+                        "org.apiguardian..",
                         "org.checkerframework..",
                         "java..")
                 .check(CLASSES);

@@ -16,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -147,6 +148,7 @@ class ArchiveIT {
     }
 
     @Test
+    @Tag("tools")
     void manFindsThePagesThroughPath() {
         assertThat(installed.resolve("share/man/man1/pagetwin-check.1"))
                 .content()
@@ -201,6 +203,7 @@ class ArchiveIT {
 
     /** A local mbox stands for the list's archive. */
     @Test
+    @Tag("tools")
     void aMessageIdGivesCiReports() {
         assumeInstalled("b4");
         String id = sh(0, """

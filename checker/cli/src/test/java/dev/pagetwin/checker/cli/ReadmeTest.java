@@ -2,11 +2,16 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.options.Interrupt;
+import dev.pagetwin.checker.cli.options.Pagetwin;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -14,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 /** Checks the commands and links of every Markdown page. */
 class ReadmeTest {
@@ -107,5 +113,22 @@ class ReadmeTest {
                 .toLowerCase()
                 .replaceAll("[^a-z0-9_ -]", "")
                 .replace(' ', '-');
+    }
+
+    @Test
+    void theManualNamesEveryOption() throws IOException {
+        Set<String> words = new HashSet<>(List.of("--help", "--version"));
+        for (Path page : pages()) {
+            if (!page.endsWith("CHANGELOG.md")) {
+                words.addAll(List.of(Files.readString(page).split("[^a-z-]+")));
+            }
+        }
+        CommandLine root = Commands.parser(new Pagetwin(new Interrupt(new PrintWriter(Writer.nullWriter()))));
+        assertThat(root.getSubcommands().values().stream()
+                        .flatMap(command -> command.getCommandSpec().options().stream())
+                        .map(CommandLine.Model.OptionSpec::longestName))
+                .isNotEmpty()
+                .filteredOn(option -> !words.contains(option))
+                .isEmpty();
     }
 }

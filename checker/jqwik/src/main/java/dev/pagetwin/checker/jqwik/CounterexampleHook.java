@@ -17,6 +17,7 @@ import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -24,6 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * property's failure. Also fails a property that runs none of its chains.
  * jqwik loads this class as a service, so a test need not name it.
  */
+@API(status = API.Status.INTERNAL, since = "1.0")
 public final class CounterexampleHook implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {

@@ -26,6 +26,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.EdgeCases;
 import net.jqwik.api.RandomGenerator;
 import net.jqwik.api.state.ActionChain;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -46,6 +47,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Instances are immutable: each option returns a copy.
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** The label of the jqwik statistics that count steps: by operation if they took effect, else as "(rejected)". */
     public static final String OPERATIONS = "operations";
@@ -98,6 +100,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @throws BadInput if there is no preset
      */
+    @API(status = API.Status.INTERNAL)
     public static LockstepChains of(Design design, List<Preset> presets) {
         requireSome(presets);
         return new LockstepChains(

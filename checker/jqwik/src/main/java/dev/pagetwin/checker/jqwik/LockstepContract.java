@@ -27,6 +27,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 import net.jqwik.api.state.ActionChain;
+import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -34,6 +35,7 @@ import org.opentest4j.TestAbortedException;
  * prints the shortest run found and writes its counterexample file and HTML report to {@link #reports}.
  */
 @PropertyDefaults(tries = 2_000)
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class LockstepContract {
     private static final Path DEFAULT_COUNTEREXAMPLES = Path.of("src", "test", "counterexamples");
 

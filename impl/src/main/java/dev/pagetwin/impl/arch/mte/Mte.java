@@ -6,6 +6,7 @@ import dev.pagetwin.impl.arch.Guarantee;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
@@ -13,6 +14,7 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * tagged PTE, and copied with the page. {@code PG_mte_tagged} is set after the tags are written. Freeing a page clears
  * the flag but not the tags. Subclasses handle swap.
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public abstract class Mte implements ArchHooks {
     private @MonotonicNonNull ArchEnv env;
 

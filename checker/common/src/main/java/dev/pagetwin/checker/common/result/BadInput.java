@@ -2,10 +2,12 @@ package dev.pagetwin.checker.common.result;
 
 import dev.pagetwin.checker.common.text.Suggestion;
 import java.util.List;
+import org.apiguardian.api.API;
 
 /**
  * Invalid user input: exit code 2. Each message is one line with the location, the value found and the value expected.
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public class BadInput extends RuntimeException {
     private static final long serialVersionUID = 1;
 

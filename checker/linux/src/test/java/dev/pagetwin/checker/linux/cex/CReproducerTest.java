@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class CReproducerTest {
     }
 
     @Test
+    @Tag("tools")
     void buildsWithItsOwnCommandWhateverTheTitle(@TempDir Path directory) throws Exception {
         String compiler = "aarch64-linux-gnu-gcc";
         assumeTrue(

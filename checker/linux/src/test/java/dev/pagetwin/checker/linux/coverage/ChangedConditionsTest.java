@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The branches of changed conditions, in code from a real compiler. */
+@Tag("tools")
 class ChangedConditionsTest {
     private static final String SOURCE = """
             #define BUG_ON(x) do { if (x) __builtin_trap(); } while (0)

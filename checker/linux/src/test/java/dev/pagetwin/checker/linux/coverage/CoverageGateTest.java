@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** From source to verdict. A "+" marks what the series adds, and "hot" what ran. */
+@Tag("tools")
 class CoverageGateTest {
     private static final CoverageGate GATE = new CoverageGate(75);
     private static final String HEADER = """

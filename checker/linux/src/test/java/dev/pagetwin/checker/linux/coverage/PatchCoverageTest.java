@@ -10,12 +10,14 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Uses the line table of a real compiler. The lines marked "hot" are taken to have run. */
+@Tag("tools")
 class PatchCoverageTest {
     private static final Map<String, String> FILES = Map.of(
             "a.h",

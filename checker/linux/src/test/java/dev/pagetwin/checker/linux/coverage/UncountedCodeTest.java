@@ -6,12 +6,14 @@ import dev.pagetwin.checker.common.result.Verdict;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which code that did not run keeps a series from passing, in code from a real compiler. */
+@Tag("tools")
 class UncountedCodeTest {
     private static final CoverageGate GATE = new CoverageGate(75);
     private static final String SOURCE = """

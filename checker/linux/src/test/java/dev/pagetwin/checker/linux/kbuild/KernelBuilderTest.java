@@ -29,12 +29,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Builds a tiny tree with the host's compiler. Its Image is a program that prints the sum of its files' values. */
+@Tag("tools")
 class KernelBuilderTest {
     private static final String MAKEFILE = """
             VERSION = 6

@@ -25,10 +25,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is compiled, and reported, in a tiny tree whose Makefiles descend and link in sub-makes as kbuild's do. */
+@Tag("tools")
 class RebuildTest {
     private static final String TOP = """
             VERSION = 6

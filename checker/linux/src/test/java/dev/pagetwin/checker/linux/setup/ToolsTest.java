@@ -20,10 +20,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is tried before it is used. The mirror is empty, so that every attempt to fetch fails. */
+@Tag("tools")
 class ToolsTest {
     @TempDir
     Path temp;

@@ -10,10 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real apt on small signed archives. The host's sources name only Ubuntu, whose Debian keys are old. */
+@Tag("tools")
 class UbuntuTest {
     private static final String PATH_PROPERTY = "pagetwin.env.PATH";
 

@@ -19,14 +19,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.AfterProperty;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
-import net.jqwik.api.lifecycle.LifecycleContext;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
-import net.jqwik.api.lifecycle.SkipExecutionHook;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.Transformer;
@@ -66,7 +65,7 @@ class StatefulSyscallTest {
     }
 
     @Property(seed = "1", tries = 30)
-    @AddLifecycleHook(OnlyWithKernelProfile.class)
+    @Tag("qemu")
     void stockKernelMatchesSpecification(@ForAll("stock") ActionChain<Lockstep> chain) {
         chain.run();
     }
@@ -148,16 +147,6 @@ class StatefulSyscallTest {
                     .containsExactlyInAnyOrder("mmap", "store", "madvise.pageout", "read");
             assertThat(result.throwable().orElseThrow()).hasMessageContaining("read data 0");
             return result.mapToSuccessful();
-        }
-    }
-
-    /** jqwik ignores JUnit's conditions. */
-    static class OnlyWithKernelProfile implements SkipExecutionHook {
-        @Override
-        public SkipResult shouldBeSkipped(LifecycleContext context) {
-            return Boolean.getBoolean("pagetwin.kernel")
-                    ? SkipResult.doNotSkip()
-                    : SkipResult.skip("downloads QEMU and boots a kernel; run with -Pkernel");
         }
     }
 }

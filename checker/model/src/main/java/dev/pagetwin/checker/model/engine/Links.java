@@ -60,14 +60,6 @@ final class Links {
         bytes[used++] = (byte) rest;
     }
 
-    int length() {
-        return used;
-    }
-
-    long capacity() {
-        return bytes.length;
-    }
-
     byte[] bytes() {
         return bytes;
     }

@@ -35,11 +35,6 @@ final class Successors {
         return first;
     }
 
-    /** Approximate memory use in words. */
-    long words() {
-        return keys.length + origins.length + offsets.length / 2 + payload.length;
-    }
-
     /** The number of successors. */
     int size() {
         return starts.length == 0 ? 0 : starts[starts.length - 1];
@@ -73,19 +68,6 @@ final class Successors {
 
     long[] origins() {
         return origins;
-    }
-
-    /** The parent of successor i, as {@link Links} numbers them. */
-    long parent(int i) {
-        return first + parent(origins[i]);
-    }
-
-    int ordinal(int i) {
-        return ordinal(origins[i]);
-    }
-
-    int action(int i) {
-        return action(origins[i]);
     }
 
     static int parent(long origin) {

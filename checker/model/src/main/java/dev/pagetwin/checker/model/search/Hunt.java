@@ -38,11 +38,6 @@ public final class Hunt {
     private final long seed;
     private final Stop stop;
 
-    /** Creates a search with the given random seed. */
-    public Hunt(long seed) {
-        this(seed, Stop.NEVER);
-    }
-
     /** Creates a cancellable search. Cancellation also ends shrinking. */
     public Hunt(long seed, Stop stop) {
         this.seed = seed;

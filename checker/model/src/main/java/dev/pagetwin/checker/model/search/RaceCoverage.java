@@ -38,11 +38,6 @@ public final class RaceCoverage implements Serializable {
         }
     }
 
-    /** Adds to a race's count, by index in {@link InFlight#ALL} and {@link Ops#KINDS}. */
-    public void add(int inFlight, int kind, long times) {
-        taken[inFlight][kind] += times;
-    }
-
     void add(RaceCoverage other) {
         for (int i = 0; i < taken.length; i++) {
             for (int j = 0; j < taken[i].length; j++) {

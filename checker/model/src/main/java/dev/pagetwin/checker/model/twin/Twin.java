@@ -8,6 +8,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
+import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * hardware event monitors, then internal consistency. Before each step it checks that nothing changed since the last.
  * The first divergence ends the run.
  */
+@API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
     private final Compare compare;
     private final Observer observer;
@@ -25,11 +27,13 @@ public final class Twin {
     private boolean diverged;
 
     /** Boots the specification and the implementation. */
+    @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Design design, Compare compare, Observer observer) {
         this(bounds, design.boot(bounds), compare, observer);
     }
 
     /** Uses a kernel that has just booted. */
+    @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
         this.compare = compare;
         this.observer = observer;
@@ -38,6 +42,7 @@ public final class Twin {
     }
 
     /** Runs the operations until the first divergence. */
+    @API(status = API.Status.INTERNAL)
     public static Run run(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         List<Result> results = new ArrayList<>();
@@ -57,6 +62,7 @@ public final class Twin {
     }
 
     /** The implementation under test. */
+    @API(status = API.Status.INTERNAL)
     public StepChecker checker() {
         return other;
     }
@@ -72,6 +78,7 @@ public final class Twin {
     }
 
     /** Reports property coverage to the observer. Call once, at the end of a run. */
+    @API(status = API.Status.INTERNAL)
     public void report() {
         other.oracle().report(observer);
     }

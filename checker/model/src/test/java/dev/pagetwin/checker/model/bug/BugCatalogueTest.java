@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -65,6 +66,7 @@ class BugCatalogueTest {
 
     /** Searches from the initial state, with a random seed that no committed counterexample used. */
     @TestFactory
+    @Tag("slow")
     Stream<DynamicTest> everyBugIsFoundFromNothing() {
         return SeededBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.id(), () -> {

@@ -9,10 +9,12 @@ import dev.pagetwin.checker.model.search.pair.Question;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the alternatives discussed for the 2020 MTE series; {@link ConsideredDesignsLargeTest} uses larger presets. */
+@Tag("slow")
 class ConsideredDesignsTest {
     @ParameterizedTest
     @ValueSource(strings = "tiny-migrate")

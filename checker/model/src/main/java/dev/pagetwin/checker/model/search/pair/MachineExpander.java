@@ -43,9 +43,6 @@ abstract class MachineExpander implements Expander {
         this.machine = Machine.boot(bounds);
     }
 
-    /** Whether the rest of the loaded state is valid, which takes this many words after the specification's. */
-    abstract boolean isValid(int restWords);
-
     @Override
     public void load(long[] words, int from, int length) {
         depth = head == 0 ? 0 : (int) words[from];

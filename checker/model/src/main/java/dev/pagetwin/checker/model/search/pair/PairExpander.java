@@ -57,11 +57,6 @@ final class PairExpander extends MachineExpander {
     }
 
     @Override
-    boolean isValid(int restWords) {
-        return kernel.isAt(snapshot) && judge.isConsistent(machine);
-    }
-
-    @Override
     public void load(long[] from, int start, int length) {
         super.load(from, start, length);
         int used = loadedWords();

@@ -17,11 +17,6 @@ final class SpecExpander extends MachineExpander {
     }
 
     @Override
-    boolean isValid(int restWords) {
-        return restWords == 0;
-    }
-
-    @Override
     public void expand(Sink sink) {
         coverageCounts.count(machine, sink);
         if (depth == question.depth()) {

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Exhaustive search reproduces every seeded bug that is reachable in a tiny preset. */
+@Tag("slow")
 class BugsExploredTest {
     static Stream<SeededBug> tiny() {
         return SeededBugs.ALL.stream()

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,18 +63,28 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "tiny-swap, 85444, 729446, 38",
         "tiny-unuse, 31472, 303986, 41",
+        "tiny-adi-mremap, 9920, 105709, 25",
+        "tiny-split-protect, 1847, 14267, 17",
+        "tiny-contpte-remap, 3319, 28347, 12",
+        "tiny-storage-contpte, 4928, 37267, 24"
+    })
+    void theReferenceAgreesInOnePresetOfEachFeature(String name, long states, long transitions, int depth)
+            throws IOException {
+        check(explored(name, Designs.reference(), true, Options.defaults()), states, transitions, depth);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "tiny-swap, 85444, 729446, 38",
         "tiny-unuse-prot-none, 2093, 13089, 29",
         "tiny-unmap, 20878, 221642, 29",
         "tiny-split-zero, 168, 1268, 20",
         "tiny-zero, 11593, 81602, 26",
         "tiny-zero-fork, 25779, 282371, 32",
-        "tiny-adi-mremap, 9920, 105709, 25",
         "tiny-adi-migrate, 3290, 23250, 28",
         "tiny-adi-protect, 1836, 13876, 20",
         "tiny-shmem-migrate, 11804, 82174, 31",
-        "tiny-split-protect, 1847, 14267, 17",
         "tiny-split-order, 22205, 396763, 28",
         "tiny-unshare, 18936, 195707, 35",
         "tiny-pin-migrate, 11122, 97266, 33",
@@ -90,7 +101,6 @@ public class CountsTest {
         "tiny-pmd-mremap, 4869, 49359, 11",
         "tiny-pmd-apart, 25299, 276957, 21",
         "tiny-contpte, 6108, 64677, 11",
-        "tiny-contpte-remap, 3319, 28347, 12",
         "tiny-contpte-four, 4669, 61749, 12",
         "tiny-contpte-blocks, 14341, 154004, 28",
         "tiny-contpte-age, 7575, 89840, 13",
@@ -107,7 +117,6 @@ public class CountsTest {
         "tiny-storage-two, 2221, 10226, 21",
         "tiny-storage-pinned, 122, 603, 11",
         "tiny-storage-swap, 20263, 126464, 43",
-        "tiny-storage-contpte, 4928, 37267, 24",
         "tiny-storage-ptrace, 92, 308, 12",
         "tiny-storage-eager, 26406, 159240, 41",
         "tiny-storage-carved, 3940, 24358, 33",
@@ -117,12 +126,14 @@ public class CountsTest {
         "tiny-runs, 11272, 70804, 33",
         "tiny-swap-in-free, 2072, 16140, 29"
     })
+    @Tag("slow")
     void theReferenceAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, Designs.reference(), true, Options.defaults()), states, transitions, depth);
     }
 
     @ParameterizedTest
     @CsvSource({"tiny-reuse, 57536, 498324, 29", "tiny-shmem-migrate, 23572, 164162, 31"})
+    @Tag("slow")
     void theReferenceAgreesInEveryStateWithoutSymmetry(String name, long states, long transitions, int depth)
             throws IOException {
         check(explored(name, Designs.reference(), false, Options.defaults()), states, transitions, depth);
@@ -130,6 +141,7 @@ public class CountsTest {
 
     @ParameterizedTest
     @CsvSource({"tiny-collapse, 63958, 509944, 26", "tiny-pmd-migrate, 54780, 584920, 38"})
+    @Tag("slow")
     void foldedEntriesAgreeInEveryState(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.MERGED, false, Options.defaults()), states, transitions, depth);
     }
@@ -141,6 +153,7 @@ public class CountsTest {
         "tiny-contpte-blocks, 14211, 151904, 28",
         "tiny-contpte-mprotect, 24064, 177605, 19"
     })
+    @Tag("slow")
     void entryByEntryIsAsRight(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, ContpteDesign.PER_PAGE, false, Options.defaults()), states, transitions, depth);
     }
@@ -153,6 +166,7 @@ public class CountsTest {
         "tiny-adi-shmem, 99680, 1139476, 32",
         "tiny-adi-pin, 578, 3857, 22"
     })
+    @Tag("slow")
     void repairedAdiAgreesInEveryState(String name, long states, long transitions, int depth) throws IOException {
         Design repaired = AdiDesign.REPAIRED;
         check(explored(name, repaired, repaired.savesTagsBySlot(), Options.defaults()), states, transitions, depth);
@@ -171,6 +185,7 @@ public class CountsTest {
         "tiny-unshare, 16722, 177179, 35",
         "tiny-pin-migrate, 8656, 74470, 32"
     })
+    @Tag("slow")
     void theSpecificationAloneHolds(String name, long states, long transitions, int depth) throws IOException {
         check(explored(name, null, true, Options.defaults()), states, transitions, depth);
     }

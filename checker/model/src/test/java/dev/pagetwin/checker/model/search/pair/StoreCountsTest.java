@@ -7,10 +7,12 @@ import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every data structure for saved tags yields the same states as the reference design. */
+@Tag("slow")
 class StoreCountsTest {
     @ParameterizedTest
     @CsvSource({

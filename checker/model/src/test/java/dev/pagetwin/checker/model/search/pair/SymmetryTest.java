@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Symmetry reduction keeps exactly one state per orbit (equivalence class). The test builds the orbits by applying
  * every renumbering to the unreduced states. {@link SymmetryLargeTest} searches deeper.
  */
+@Tag("slow")
 class SymmetryTest {
     private static final Preset WIDE = new Preset(
             "test-wide", "three frames and two slots", new Bounds(2, 1, 3, 2, 2, 2, 2, Profile.DEFAULT), Set.of());
