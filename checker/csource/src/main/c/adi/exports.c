@@ -11,7 +11,7 @@ void adi_restore_tags(struct mm_struct *, struct vm_area_struct *, unsigned long
 EXPORT(start) void pt_start(void)
 {
 	adi_state.enabled = true;
-	adi_state.caps.blksz = 64;
+	adi_state.caps.blksz = PT_ADI_BLOCK;
 }
 
 EXPORT(save) int pt_save(int mm, int va, unsigned long pfn)

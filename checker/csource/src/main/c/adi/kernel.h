@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 OR GPL-2.0-only */
 /*
  * wasm32 stubs for sparc's adi_64.c, used with the tree's asm/adi_64.h and
- * asm/mmu_64.h. A page has one 64-byte block per granule of the model. Inline
- * assembly becomes calls to pt_asm_*.
+ * asm/mmu_64.h. Pages and ADI blocks are scaled down: see AdiInC. The first
+ * blocks of a page are the model's granules.
+ * Inline assembly becomes calls to pt_asm_*.
  */
 #ifndef PT_KERNEL_H
 #define PT_KERNEL_H

@@ -17,12 +17,24 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import run.endive.runtime.ByteArrayMemory;
+import run.endive.runtime.Memory;
 
 /** SPARC ADI with tags saved and restored by the kernel's own {@code adi_64.c}. */
 final class AdiInC extends Adi {
-    private static final int BLOCK = 64;
-    private static final int PAGES = 5;
-    private static final int HEAP = 0x10000;
+    /** The bytes that one tag covers, scaled down with the page from the hardware's 64. */
+    private static final int BLOCK = 8;
+
+    /**
+     * The fewest blocks in a page. As on the hardware, the tags of a page must fill a block at least: otherwise the
+     * kernel rounds the size of a small tag buffer down to zero.
+     */
+    private static final int MIN_BLOCKS = 2 * BLOCK;
+
+    /** The size in pages of the kernel's largest tag buffer. */
+    private static final int BUFFER_PAGES = 8;
+
+    /** Heap bytes for whatever else a patched file allocates. */
+    private static final int SPARE_HEAP = 0x10000;
 
     /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
     private static final int SCRATCH = 1 << 16;
@@ -53,13 +65,20 @@ final class AdiInC extends Adi {
                 "__ubsan_handle_type_mismatch_v1_abort");
     }
 
-    /** Compiler defines for the given number of ADI blocks per page. */
+    /** Compiler defines for the given number of granules per page. */
     static List<String> defines(int granules) {
-        return List.of("-DPAGE_SHIFT=" + shift(granules));
+        return List.of("-DPAGE_SHIFT=" + shift(granules), "-DPT_ADI_BLOCK=" + BLOCK);
     }
 
     private static int shift(int granules) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(BLOCK * Math.max(2, granules) - 1);
+        return Integer.SIZE - Integer.numberOfLeadingZeros(BLOCK * Math.max(MIN_BLOCKS, granules) - 1);
+    }
+
+    /** Room in each mm for a page of descriptors, and for a tag buffer per virtual page. */
+    private int heapBytes() {
+        Geometry geometry = env().geometry();
+        int pages = geometry.mms() * (1 + geometry.vas() * BUFFER_PAGES);
+        return (pages << shift(geometry.granules())) + SPARE_HEAP;
     }
 
     // ---- the sandbox, created on first use
@@ -70,10 +89,16 @@ final class AdiInC extends Adi {
             Geometry geometry = env().geometry();
             packed = new byte[geometry.tagBytes()];
             ghost = new byte[packed.length];
-            made = compiler.sandbox(defines(geometry.granules()), PAGES, answers(), ByteArrayMemory::new);
+            int wasmPages = (Heap.BASE + heapBytes()) / Memory.PAGE_SIZE + 1;
+            made = compiler.sandbox(defines(geometry.granules()), wasmPages, answers(), ByteArrayMemory::new);
             sandbox = made;
             made.export("start").call();
-            heap = new Heap(made.memory(), made.address("__global_base"), made.variablesEnd(), HEAP);
+            heap = new Heap(
+                    made.memory(),
+                    made.address("__global_base"),
+                    made.variablesEnd(),
+                    heapBytes(),
+                    Heap.Links.TO_START);
         }
         return made;
     }
@@ -91,7 +116,7 @@ final class AdiInC extends Adi {
         answers.put("alloc", a -> {
             int address = heap().alloc((int) a[0]);
             if (address == 0) {
-                throw new Unsupported("out of memory: the C code holds more than " + HEAP + " bytes");
+                throw new Unsupported("out of memory: the C code holds more than " + heapBytes() + " bytes");
             }
             return address;
         });

@@ -8,10 +8,19 @@ import run.endive.runtime.Memory;
  * The C code's heap, with snapshots of its globals and reachable allocations.
  *
  * <p>Snapshots are canonical: allocations are relocated in traversal order, so their addresses do not distinguish
- * states. Any word that points into an allocation counts as a pointer. The heap's base address makes false pointers
- * unlikely; one would corrupt the restored state, which the search detects.
+ * states. Any word that points into an allocation counts as a pointer, unless {@link Links} excludes it. The heap's
+ * base address makes false pointers unlikely; one would corrupt the restored state, which the search detects.
  */
 final class Heap {
+    /** Where a pointer that is stored in an allocation may point. A global may always point anywhere. */
+    enum Links {
+        /** To any byte of an allocation, as with an embedded list head. */
+        ANYWHERE,
+
+        /** Only to the first byte. Tags and user addresses often look like pointers into a large allocation. */
+        TO_START
+    }
+
     /** The heap's base: above the stack and globals, at an address unlikely to occur as data. */
     static final int BASE = 0x0002f5a0;
 
@@ -23,6 +32,7 @@ final class Heap {
     private final Memory memory;
     private final int from;
     private final byte[] boot;
+    private final Links links;
 
     /** Per 16-byte unit: the size in bytes of the allocation starting there, 0 if free, -1 inside an allocation. */
     private final int[] size;
@@ -43,7 +53,8 @@ final class Heap {
      * @param to their end address
      * @param bytes the heap size
      */
-    Heap(Memory memory, int from, int to, int bytes) {
+    Heap(Memory memory, int from, int to, int bytes, Links links) {
+        this.links = links;
         this.memory = memory;
         this.from = from;
         this.size = new int[bytes / GRAIN];
@@ -116,7 +127,7 @@ final class Heap {
             int now = memory.readInt(from + i);
             if (now != bootWord(i)) {
                 out = room(out, at);
-                out[at++] = (long) i << 32 | checks(now) & 0xffffffffL;
+                out[at++] = (long) i << 32 | relocate(now, Links.ANYWHERE) & 0xffffffffL;
             }
         }
         out[0] = at - 1;
@@ -150,11 +161,11 @@ final class Heap {
 
     private int word(int grain, int i, int bytes) {
         int at = address(grain) + i;
-        return i + 4 <= bytes ? checks(memory.readInt(at)) : memory.readInt(at) & -1 >>> 8 * (i + 4 - bytes);
+        return i + 4 <= bytes ? relocate(memory.readInt(at), links) : memory.readInt(at) & -1 >>> 8 * (i + 4 - bytes);
     }
 
     /** Relocates a heap pointer to the address that it will have after {@link #load}. */
-    private int checks(int word) {
+    private int relocate(int word, Links allowed) {
         int grain = grain(word);
         if (grain < 0 || size[grain] == 0) {
             return word;
@@ -163,7 +174,7 @@ final class Heap {
             grain--;
         }
         int offset = word - address(grain);
-        if (offset >= size[grain]) {
+        if (offset >= size[grain] || (offset > 0 && allowed == Links.TO_START)) {
             return word;
         }
         if (moved[grain] == 0) {

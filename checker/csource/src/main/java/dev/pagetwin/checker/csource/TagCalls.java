@@ -158,7 +158,8 @@ final class TagCalls {
         });
         this.sandbox =
                 compiler.sandbox(defines(env.geometry()), PAGES, answers, limits -> new TableMemory(limits, memMap()));
-        this.heap = new Heap(sandbox.memory(), sandbox.address("__global_base"), sandbox.variablesEnd(), HEAP);
+        this.heap = new Heap(
+                sandbox.memory(), sandbox.address("__global_base"), sandbox.variablesEnd(), HEAP, Heap.Links.ANYWHERE);
     }
 
     private MemMap memMap() {
