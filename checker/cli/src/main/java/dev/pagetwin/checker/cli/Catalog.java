@@ -1,12 +1,8 @@
 package dev.pagetwin.checker.cli;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -44,7 +40,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
-public record Catalog(List<String> lines, JsonArray json) {
+public record Catalog(List<String> lines, List<? extends Object> json) {
     /** {@code modelled} if the model's steps have what it needs. */
     private record Property(String name, String kind, String sentence, boolean modelled) {
         List<String> targets() {
@@ -61,7 +57,7 @@ public record Catalog(List<String> lines, JsonArray json) {
     }
 
     public static Catalog designs() {
-        return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), Catalog::json);
+        return of(Designs.ALL, design -> List.of(design.name(), Designs.sentence(design)), DesignJson::of);
     }
 
     public static Catalog presets() {
@@ -73,7 +69,7 @@ public record Catalog(List<String> lines, JsonArray json) {
                         joined(numbers(preset.bounds())) + " "
                                 + joined(profile(preset.bounds().profile())),
                         "disabled: " + (frozen(preset).isEmpty() ? "none" : String.join(", ", frozen(preset)))),
-                Catalog::json);
+                PresetJson::of);
     }
 
     public static Catalog bugs() {
@@ -86,7 +82,7 @@ public record Catalog(List<String> lines, JsonArray json) {
                         "breaks " + bug.property() + ", in " + bug.preset() + ", "
                                 + (bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps") + "; "
                                 + bug.origin()),
-                Catalog::json);
+                BugJson::of);
     }
 
     public static Catalog invariants() {
@@ -102,7 +98,7 @@ public record Catalog(List<String> lines, JsonArray json) {
                         one.sentence(),
                         "checked by " + String.join(", ", one.targets()) + "; " + one.onKernels()
                                 + (one.modelled() ? "" : "; for the model see list promises")),
-                Catalog::json);
+                PropertyJson::of);
     }
 
     /** The operations, with the number of values that each argument has within the bounds. */
@@ -114,7 +110,9 @@ public record Catalog(List<String> lines, JsonArray json) {
                     .collect(Collectors.joining(" "));
             table.row(kind.name(), Output.lower(kind.actor()), kind.count(bounds), args);
         }
-        return new Catalog(table.lines(Colours.PLAIN), Json.array(Ops.KINDS, kind -> json(kind, bounds)));
+        return new Catalog(
+                table.lines(Colours.PLAIN),
+                Ops.KINDS.stream().map(kind -> OperationJson.of(kind, bounds)).toList());
     }
 
     /** The calls that have {@code word} in their name, with the values of each argument. The first value is the default. */
@@ -125,7 +123,7 @@ public record Catalog(List<String> lines, JsonArray json) {
         if (rows.isEmpty()) {
             throw new BadInput("list calls: found '" + word + "', expected a part of a call's name");
         }
-        Catalog calls = of(rows, Catalog::text, Catalog::json);
+        Catalog calls = of(rows, Catalog::text, CallJson::of);
         calls.lines.add("every call but setup also takes");
         Arg.COMMON.forEach(arg -> calls.lines.addAll(Wrap.words("  ", text(arg))));
         return calls;
@@ -149,34 +147,12 @@ public record Catalog(List<String> lines, JsonArray json) {
         Catalog rules = of(
                 RuleRow.ALL,
                 one -> List.of(String.format("%-35s %s", one.name(), one.bug()), one.sentence(), one.inModel()),
-                one -> Json.object(
-                        "name",
-                        one.name(),
-                        "sentence",
-                        one.sentence(),
-                        "rule",
-                        one.name(),
-                        "bug",
-                        one.bug(),
-                        "model",
-                        one.inModel()));
-        Catalog abi = of(
-                Promise.ALL,
-                Catalog::text,
-                one -> Json.object(
-                        "name",
-                        one.name(),
-                        "sentence",
-                        one.text(),
-                        "rule",
-                        one.rule(),
-                        "bug",
-                        one.bug(),
-                        "unchecked",
-                        one.gap()));
-        abi.json.addAll(rules.json);
+                RuleJson::of);
+        Catalog abi = of(Promise.ALL, Catalog::text, PromiseJson::of);
+        List<Object> json = new ArrayList<>(abi.json);
+        json.addAll(rules.json);
         return new Catalog(
-                Stream.concat(abi.lines.stream(), rules.lines.stream()).toList(), abi.json);
+                Stream.concat(abi.lines.stream(), rules.lines.stream()).toList(), json);
     }
 
     private static List<String> text(Promise one) {
@@ -195,7 +171,7 @@ public record Catalog(List<String> lines, JsonArray json) {
                             : kernels.stream()
                                     .map(kernel -> line(cache, kernel))
                                     .toList(),
-                    Json.strings(kernels.stream().map(KernelImage::name).toList()));
+                    kernels.stream().map(KernelImage::name).toList());
         } catch (SetupException e) {
             throw new BadInput("list kernels: " + e.getMessage());
         }
@@ -205,97 +181,28 @@ public record Catalog(List<String> lines, JsonArray json) {
         BuildCache builds = new BuildCache(cache.root());
         List<BuildCache.Entry> entries = builds.list();
         return entries.isEmpty()
-                ? new Catalog(List.of("no build in " + builds.root()), new JsonArray())
+                ? new Catalog(List.of("no build in " + builds.root()), List.of())
                 : of(
                         entries,
                         entry -> List.of(
                                 entry.directory().toString(),
                                 Directories.megabytes(entry.bytes()) + ", " + entry.description()),
-                        Catalog::json);
+                        BuildJson::of);
     }
 
     /** The text of an item is a heading followed by paragraphs. */
-    static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, JsonElement> json) {
+    static <T> Catalog of(List<T> items, Function<T, List<String>> text, Function<T, Record> json) {
         List<String> lines = new ArrayList<>();
         for (T item : items) {
             List<String> parts = text.apply(item);
             lines.add(parts.get(0));
             parts.stream().skip(1).forEach(part -> lines.addAll(Wrap.words("  ", part)));
         }
-        return new Catalog(lines, Json.array(items, json));
-    }
-
-    private static JsonObject json(BuildCache.Entry entry) {
-        JsonObject json = new JsonObject();
-        json.addProperty("directory", entry.directory().toString());
-        json.addProperty("description", entry.description());
-        json.addProperty("bytes", entry.bytes());
-        return json;
-    }
-
-    private static JsonObject json(Design design) {
-        return Json.object("name", design.name(), "sentence", Designs.sentence(design));
-    }
-
-    private static JsonObject json(SeededBug bug) {
-        JsonObject json = new JsonObject();
-        json.addProperty("id", bug.id());
-        json.addProperty("category", bug.category());
-        json.addProperty("sentence", bug.title());
-        json.addProperty("harm", bug.harm());
-        json.addProperty("origin", bug.origin());
-        json.addProperty("breaks", bug.property());
-        json.addProperty("preset", bug.preset());
-        json.addProperty("shortest", bug.shortest());
-        return json;
-    }
-
-    private static JsonObject json(Property property) {
-        JsonObject json =
-                Json.object("name", property.name(), "kind", property.kind(), "sentence", property.sentence());
-        json.add("targets", Json.strings(property.targets()));
-        json.addProperty("onKernels", property.onKernels());
-        return json;
-    }
-
-    private static JsonObject json(OpKind kind, Bounds bounds) {
-        JsonObject args = new JsonObject();
-        kind.args()
-                .forEach(arg -> args.addProperty(arg.name(), arg.domain(bounds).size()));
-        JsonObject json = new JsonObject();
-        json.addProperty("name", kind.name());
-        json.addProperty("by", Output.lower(kind.actor()));
-        json.addProperty("inAll", kind.count(bounds));
-        json.add("arguments", args);
-        return json;
-    }
-
-    private static JsonObject json(CallRow row) {
-        JsonObject args = new JsonObject();
-        for (Arg arg : row.type().args()) {
-            args.add(arg.text(), Json.object("values", values(arg), "meaning", arg.meaning()));
-        }
-        JsonObject json = new JsonObject();
-        json.addProperty("name", row.type().text());
-        json.addProperty("meaning", row.meaning());
-        json.addProperty("manPage", row.manPage());
-        json.addProperty("invisible", row.type().invisible());
-        json.add("arguments", args);
-        return json;
+        return new Catalog(lines, items.stream().map(json).toList());
     }
 
     private static String values(Arg arg) {
         return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
-    }
-
-    private static JsonObject json(Preset preset) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", preset.name());
-        json.addProperty("theme", preset.theme());
-        json.add("bounds", Json.of(numbers(preset.bounds())));
-        json.add("profile", Json.of(profile(preset.bounds().profile())));
-        json.add("frozen", Json.strings(frozen(preset)));
-        return json;
     }
 
     private static String joined(Map<String, ?> values) {
@@ -341,5 +248,93 @@ public record Catalog(List<String> lines, JsonArray json) {
 
     private static String line(KernelCache cache, KernelImage kernel) {
         return kernel.name() + "  " + kernel.release() + "  " + cache.size(kernel);
+    }
+
+    private record BuildJson(String directory, String description, long bytes) {
+        static BuildJson of(BuildCache.Entry entry) {
+            return new BuildJson(entry.directory().toString(), entry.description(), entry.bytes());
+        }
+    }
+
+    private record DesignJson(String name, String sentence) {
+        static DesignJson of(Design design) {
+            return new DesignJson(design.name(), Designs.sentence(design));
+        }
+    }
+
+    private record BugJson(
+            String id,
+            String category,
+            String sentence,
+            String harm,
+            String origin,
+            String breaks,
+            String preset,
+            int shortest) {
+        static BugJson of(SeededBug bug) {
+            return new BugJson(
+                    bug.id(),
+                    bug.category(),
+                    bug.title(),
+                    bug.harm(),
+                    bug.origin(),
+                    bug.property(),
+                    bug.preset(),
+                    bug.shortest());
+        }
+    }
+
+    private record PropertyJson(String name, String kind, String sentence, List<String> targets, String onKernels) {
+        static PropertyJson of(Property property) {
+            return new PropertyJson(
+                    property.name(), property.kind(), property.sentence(), property.targets(), property.onKernels());
+        }
+    }
+
+    private record RuleJson(String name, String sentence, String rule, String bug, String model) {
+        static RuleJson of(RuleRow rule) {
+            return new RuleJson(rule.name(), rule.sentence(), rule.name(), rule.bug(), rule.inModel());
+        }
+    }
+
+    private record PromiseJson(String name, String sentence, String rule, String bug, String unchecked) {
+        static PromiseJson of(Promise promise) {
+            return new PromiseJson(promise.name(), promise.text(), promise.rule(), promise.bug(), promise.gap());
+        }
+    }
+
+    private record OperationJson(String name, String by, long inAll, Map<String, Integer> arguments) {
+        static OperationJson of(OpKind kind, Bounds bounds) {
+            Map<String, Integer> arguments = new LinkedHashMap<>();
+            kind.args()
+                    .forEach(arg -> arguments.put(arg.name(), arg.domain(bounds).size()));
+            return new OperationJson(kind.name(), Output.lower(kind.actor()), kind.count(bounds), arguments);
+        }
+    }
+
+    private record ArgumentJson(String values, String meaning) {}
+
+    private record CallJson(
+            String name, String meaning, String manPage, boolean invisible, Map<String, ArgumentJson> arguments) {
+        static CallJson of(CallRow row) {
+            Map<String, ArgumentJson> arguments = new LinkedHashMap<>();
+            for (Arg arg : row.type().args()) {
+                arguments.put(arg.text(), new ArgumentJson(values(arg), arg.meaning()));
+            }
+            return new CallJson(
+                    row.type().text(), row.meaning(), row.manPage(), row.type().invisible(), arguments);
+        }
+    }
+
+    private record PresetJson(
+            String name, String theme, Map<String, Integer> bounds, Map<String, String> profile, List<String> frozen) {
+        static PresetJson of(Preset preset) {
+            return new PresetJson(
+                    preset.name(),
+                    preset.theme(),
+                    numbers(preset.bounds()),
+                    Catalog.profile(preset.bounds().profile()),
+                    Catalog.frozen(preset));
+        }
     }
 }

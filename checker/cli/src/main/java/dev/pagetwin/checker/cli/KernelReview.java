@@ -1,9 +1,7 @@
 package dev.pagetwin.checker.cli;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -11,6 +9,7 @@ import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.litmus.Litmus;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.report.ReviewReport;
+import dev.pagetwin.checker.model.report.ReviewReport.AnswerJson;
 import dev.pagetwin.checker.model.review.Answers.Answer;
 import dev.pagetwin.checker.model.review.Concern;
 import dev.pagetwin.checker.model.review.Review;
@@ -41,7 +40,7 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
     /** Adds the table to the results of the tests. Their verdict stays. */
     RunResult beside(RunResult kernel) {
         Table table = new Table("question", "model", "kernel");
-        JsonArray rows = new JsonArray();
+        List<QuestionJson> rows = new ArrayList<>();
         for (Litmus test : tests) {
             Answer modelled = modelled(test);
             String answer = answer(test, kernel);
@@ -50,13 +49,8 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
                     question(test),
                     modelled == null ? "-" : ReviewReport.word(modelled),
                     answer + (partial ? " (in part)" : ""));
-            JsonObject row = new JsonObject();
-            row.addProperty("question", question(test));
-            row.add("model", modelled == null ? JsonNull.INSTANCE : ReviewReport.json(modelled));
-            row.addProperty("kernel", answer);
-            row.addProperty("partial", partial);
-            row.addProperty("test", test.name());
-            rows.add(row);
+            rows.add(new QuestionJson(
+                    question(test), modelled == null ? null : AnswerJson.of(modelled), answer, partial, test.name()));
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         lines.addAll(List.of(
@@ -64,10 +58,7 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
         lines.addAll(ReviewReport.rest(review, "PASS of the model"));
         lines.add("");
         lines.addAll(kernel.summary());
-        JsonObject json = new JsonObject();
-        json.addProperty("review", review.name());
-        json.add("questions", rows);
-        kernel.json().asMap().forEach(json::add);
+        Document json = new Document(review.name(), rows, kernel.json());
         return new RunResult(kernel.tests(), lines, kernel.conclusion(), json, kernel.html(), kernel.worstFirst());
     }
 
@@ -88,4 +79,12 @@ record KernelReview(Review review, List<Answer> model, List<Litmus> tests) {
                 .orElse(Verdict.INCONCLUSIVE)
                 .name();
     }
+
+    private record Document(
+            String review,
+            List<QuestionJson> questions,
+            @Json.Inline @Nullable Record kernel) {}
+
+    private record QuestionJson(
+            String question, @Nullable AnswerJson model, String kernel, boolean partial, String test) {}
 }

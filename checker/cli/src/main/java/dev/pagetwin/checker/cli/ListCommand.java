@@ -97,7 +97,7 @@ final class ListCommand extends Command {
                 throw new BadInput("list: found '" + list + "', expected one of " + String.join(", ", new Lists()));
         };
         if (json) {
-            print(catalog.json());
+            printJson(catalog.json());
         } else {
             print(catalog.lines());
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.ProgressReporter;
@@ -159,9 +158,9 @@ final class ReviewCommand extends Command {
 
     /** Prints the report as JSON or text and returns the exit code. */
     private int printReport(
-            Supplier<JsonObject> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
+            Supplier<Record> document, Function<Colours, List<String>> lines, String sentence, Verdict verdict) {
         if (reports.json()) {
-            print(document.get());
+            printJson(document.get());
         } else {
             if (!root().quiet()) {
                 print(lines.apply(paint()));

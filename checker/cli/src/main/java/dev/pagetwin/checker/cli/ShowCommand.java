@@ -100,7 +100,7 @@ final class ShowCommand extends Command {
         write(html, () -> KernelCexPage.html(cex));
         write(program, () -> CReproducer.of(cex));
         if (json) {
-            print(KernelCexJson.of(cex));
+            printJson(KernelCexJson.of(cex));
         } else if (html == null && program == null) {
             print(
                     root().quiet()
@@ -117,7 +117,7 @@ final class ShowCommand extends Command {
             reject("with --json, --quiet or --c, which do not run the steps", DesignOptions.OPTIONS);
         }
         if (json && !files) {
-            print(CexJson.of(cex));
+            printJson(CexJson.of(cex));
             return ExitCode.PASS;
         }
         CexFiles.check(read, ReplayCost.tooLargeToShow(cex));
@@ -131,7 +131,7 @@ final class ShowCommand extends Command {
         write(svg, () -> StateGraph.of(cex, recording).drawing());
         write(program, () -> source);
         if (json) {
-            print(CexJson.of(cex));
+            printJson(CexJson.of(cex));
         } else if (root().quiet() && !files) {
             out().println(Output.oneLine(cex.id() + " " + cex.divergence().summary()));
         } else if (!files) {

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.cli;
 
-import com.google.gson.JsonArray;
+import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.report.Colours;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.linux.calls.Capabilities;
@@ -36,15 +35,11 @@ final class StateList {
                                 Stream.of(value + (isDefault(value) ? " (default)" : ""), value.meaning()),
                                 needs(value))
                         .toList(),
-                value -> Json.object(
-                        "value",
+                value -> new ValueJson(
                         value.toString(),
-                        "meaning",
                         value.meaning(),
-                        "default",
                         isDefault(value),
-                        "constraints",
-                        Json.strings(needs(value).toList())));
+                        needs(value).toList()));
     }
 
     private static boolean isDefault(Value value) {
@@ -78,7 +73,7 @@ final class StateList {
             }
         }
         Table table = new Table("value", ">claimed", ">observed", "note");
-        JsonArray json = new JsonArray();
+        List<ObservedJson> json = new ArrayList<>();
         for (Value value : Dimension.VALUES) {
             int claims = claimed[value.id()];
             int seen = observed[value.id()];
@@ -88,7 +83,7 @@ final class StateList {
                     ? "the kernel lacks " + missing
                     : invisible ? "page states cannot show it" : seen == 0 ? "never arose" : "";
             table.row(value, claims, invisible ? "-" : seen, note);
-            json.add(Json.object("value", value.toString(), "claimed", claims, "observed", seen, "note", note));
+            json.add(new ObservedJson(value.toString(), claims, seen, note));
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
         lines.add(built + " of " + starts.size() + " start states were built");
@@ -107,4 +102,12 @@ final class StateList {
                 ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages()
                 : List.of();
     }
+
+    private record ValueJson(
+            String value,
+            String meaning,
+            @SerializedName("default") boolean isDefault,
+            List<String> constraints) {}
+
+    private record ObservedJson(String value, int claimed, int observed, String note) {}
 }

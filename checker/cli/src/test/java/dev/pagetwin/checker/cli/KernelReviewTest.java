@@ -2,6 +2,7 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -68,7 +69,8 @@ class KernelReviewTest {
         assertThat(both.tests()).isEqualTo(results);
         assertThat(both.summary().stream().map(line -> line.replaceAll(" +", " ")))
                 .contains(second + " PASS PASS (in part)", "Failed? - FAIL", "kernel 6.99");
-        assertThat(ReviewCommandTest.strings(both.json().getAsJsonArray("questions"), "kernel"))
+        assertThat(ReviewCommandTest.strings(
+                        Json.of(both.json()).getAsJsonObject().getAsJsonArray("questions"), "kernel"))
                 .containsExactly("PASS", "FAIL", "INCONCLUSIVE", "SKIP", "INCONCLUSIVE");
     }
 

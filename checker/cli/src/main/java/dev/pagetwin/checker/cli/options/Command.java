@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli.options;
 
-import com.google.gson.JsonElement;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -66,8 +65,8 @@ public abstract class Command implements Callable<Integer> {
         lines.forEach(out()::println);
     }
 
-    public void print(JsonElement json) {
-        out().println(Json.text(json));
+    public void printJson(Object document) {
+        out().println(Json.text(document));
     }
 
     /** Prints the verdict, unwrapped with --quiet. */

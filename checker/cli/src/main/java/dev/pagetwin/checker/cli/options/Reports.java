@@ -153,7 +153,7 @@ public final class Reports {
 
     private void print(Command command, RunReport report) {
         if (json) {
-            command.print(report.json());
+            command.printJson(report.json());
             return;
         }
         if (command.listsEveryTest()) {

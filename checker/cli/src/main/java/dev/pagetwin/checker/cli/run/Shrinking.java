@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli.run;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -13,11 +12,12 @@ import dev.pagetwin.checker.model.input.CexFiles;
 import dev.pagetwin.checker.model.report.CexJson;
 import java.nio.file.Path;
 import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Writes and reports the result of shrinking a file. */
 record Shrinking(Path path, CexFile original, RunContext context) {
     RunResult unchanged(Verdict verdict, String reason) {
-        return result(TestResult.of(original.name(), verdict, reason), new JsonObject());
+        return result(TestResult.of(original.name(), verdict, reason), null);
     }
 
     RunResult write(Counterexample shrunk, boolean proven) {
@@ -36,10 +36,7 @@ record Shrinking(Path path, CexFile original, RunContext context) {
         boolean stopped = context.stop().requested();
         String note =
                 stopped ? ", interrupted" : proven ? ", shortest possible" : same ? ", cannot be shrunk further" : "";
-        JsonObject json = new JsonObject();
-        json.addProperty("before", before.steps().size());
-        json.addProperty("after", shrunk.steps().size());
-        json.add("counterexample", CexJson.of(shrunk));
+        Document json = new Document(before.steps().size(), shrunk.steps().size(), CexJson.of(shrunk));
         String message = Phrases.count(shrunk.steps().size(), "step")
                 + note
                 + (same ? "" : ", was " + Phrases.count(before.steps().size(), "step"));
@@ -49,7 +46,9 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                 json);
     }
 
-    private static RunResult result(TestResult test, JsonObject json) {
+    private static RunResult result(TestResult test, @Nullable Document json) {
         return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, null);
     }
+
+    private record Document(int before, int after, CexJson counterexample) {}
 }

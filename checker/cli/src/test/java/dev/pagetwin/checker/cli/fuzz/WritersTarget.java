@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli.fuzz;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.html.RunPage;
 import dev.pagetwin.checker.common.html.Templates;
 import dev.pagetwin.checker.common.report.Json;
@@ -13,6 +12,7 @@ import dev.pagetwin.checker.model.html.Svg;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** Fuzzes every output format with arbitrary text, including invalid Unicode. */
@@ -53,13 +53,13 @@ public final class WritersTarget implements FuzzTarget {
                 TestResult.of(one, Verdict.FAIL, other).withLocation(new TestResult.Location(file, 1, one, List.of())));
         WellFormed.xml(JunitXml.of(one, tests));
         WellFormed.json(Json.text(Sarif.of("pagetwin replay", tests)));
-        WellFormed.json(Templates.data(Json.strings(List.of(one, other))));
+        WellFormed.json(Templates.data(List.of(one, other)));
         WellFormed.xml(new Svg(10, 10, one)
                 .rect("node", 1, 1, 2, 2, text)
                 .text("", 1, 1, "start", other)
                 .done());
-        JsonObject document = new JsonObject();
-        document.addProperty(one, other);
+        record Document(Map<String, String> members) {}
+        Document document = new Document(Map.of(one, other));
         RunPage.Section section = new RunPage.Section(
                 one, other, new Svg(9, 9, text).done(), List.of(text, ">" + one), List.of(List.of(other, text)));
         WellFormed.page(new RunPage(one, text, List.of(other), List.of(), List.of(section), document).html(), null);

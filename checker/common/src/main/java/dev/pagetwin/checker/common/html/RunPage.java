@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.html;
 
-import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +21,7 @@ public record RunPage(
         List<String> notes,
         List<Found> found,
         List<Section> sections,
-        JsonObject document) {
+        Record document) {
     /** The report's file name. */
     public static final String FILE = "index.html";
 

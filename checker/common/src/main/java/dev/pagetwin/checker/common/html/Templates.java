@@ -2,10 +2,10 @@ package dev.pagetwin.checker.common.html;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import com.google.gson.JsonElement;
 import com.samskivert.mustache.Escapers;
 import com.samskivert.mustache.Mustache;
 import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.report.Json;
 import java.io.Reader;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -47,8 +47,8 @@ public final class Templates {
     }
 
     /** One-line JSON, safe inside a script element. */
-    public static String data(JsonElement json) {
-        return GSON.toJson(json);
+    public static String data(Object value) {
+        return GSON.toJson(Json.of(value));
     }
 
     private static String hash(String text) {

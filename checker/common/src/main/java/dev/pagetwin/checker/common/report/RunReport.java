@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.report;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.html.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The text, JSON and HTML reports of a run on any target. */
 public record RunReport(String command, RunResult result) {
@@ -76,39 +76,55 @@ public record RunReport(String command, RunResult result) {
     }
 
     /** The members common to all targets, followed by the target's own. */
-    public JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", command);
-        json.addProperty("verdict", Output.lower(result.verdict()));
-        json.addProperty("because", result.lastLine());
-        json.add("tests", Json.array(result.tests(), RunReport::json));
-        if (result.json().size() == 0) {
-            json.add("summary", Json.strings(result.summary()));
-        }
-        for (var member : result.json().entrySet()) {
-            if (!json.has(member.getKey())) {
-                json.add(member.getKey(), member.getValue());
-            }
-        }
-        return json;
+    public Record json() {
+        return new Document(
+                command,
+                Output.lower(result.verdict()),
+                result.lastLine(),
+                result.tests().stream().map(TestJson::of).toList(),
+                result.json() == null ? result.summary() : null,
+                result.json());
     }
 
-    private static JsonObject json(TestResult test) {
-        JsonObject json = new JsonObject();
-        json.addProperty("name", test.name());
-        json.addProperty("verdict", Output.lower(test.verdict()));
-        json.addProperty("message", test.message());
-        if (test.verdict() == Verdict.INCONCLUSIVE && !test.detail().isEmpty()) {
-            json.addProperty("detail", test.detail());
+    private record Document(
+            String command,
+            String verdict,
+            String because,
+            List<TestJson> tests,
+            @Json.OmitNull @Nullable List<String> summary,
+            @Json.Inline @Nullable Record target) {}
+
+    private record TestJson(
+            String name,
+            String verdict,
+            String message,
+            @Json.OmitNull @Nullable String detail,
+            @Json.Inline @Nullable FailureJson failure) {
+        static TestJson of(TestResult test) {
+            boolean explained =
+                    test.verdict() == Verdict.INCONCLUSIVE && !test.detail().isEmpty();
+            return new TestJson(
+                    test.name(),
+                    Output.lower(test.verdict()),
+                    test.message(),
+                    explained ? test.detail() : null,
+                    test.verdict() == Verdict.FAIL ? FailureJson.of(test) : null);
         }
-        if (test.verdict() == Verdict.FAIL) {
+    }
+
+    private record FailureJson(
+            String signature,
+            boolean known,
+            String detail,
+            @Nullable String counterexample) {
+        static FailureJson of(TestResult test) {
             Path file = test.counterexample();
-            json.addProperty("signature", test.signature());
-            json.addProperty("known", test.known());
-            json.addProperty("detail", test.detail());
-            json.add("counterexample", Json.orNull(file == null ? null : String.valueOf(file.getFileName())));
+            return new FailureJson(
+                    test.signature(),
+                    test.known(),
+                    test.detail(),
+                    file == null ? null : String.valueOf(file.getFileName()));
         }
-        return json;
     }
 
     /** Writes the index, and each test's own report and counterexample. */

@@ -1,9 +1,6 @@
 package dev.pagetwin.checker.common.report;
 
-import static dev.pagetwin.checker.common.report.Json.object;
-
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.monitor.Monitors;
@@ -16,6 +13,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Writes failures as SARIF 2.1.0. A counterexample's steps become the code flow. */
 public final class Sarif {
@@ -24,23 +22,71 @@ public final class Sarif {
 
     private static final String SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json";
 
+    private record Log(@SerializedName("$schema") String schema, String version, List<Run> runs) {}
+
+    private record Run(Tool tool, AutomationDetails automationDetails, String columnKind, List<Result> results) {}
+
+    private record Tool(Driver driver) {}
+
+    private record Driver(String name, List<Rule> rules) {}
+
+    private record AutomationDetails(String id) {}
+
+    private record Rule(String id, String name, Message shortDescription, Configuration defaultConfiguration) {}
+
+    private record Configuration(String level) {}
+
+    private record Message(String text) {}
+
+    private record Result(
+            String ruleId,
+            int ruleIndex,
+            String level,
+            Message message,
+            List<Location> locations,
+            Fingerprints partialFingerprints,
+            @Json.OmitNull @Nullable List<CodeFlow> codeFlows) {}
+
+    private record Fingerprints(
+            @SerializedName("signature/v1") String signature) {}
+
+    private record Location(
+            PhysicalLocation physicalLocation,
+            @Json.OmitNull @Nullable Message message) {}
+
+    private record PhysicalLocation(ArtifactLocation artifactLocation, Region region) {}
+
+    private record ArtifactLocation(String uri) {}
+
+    private record Region(int startLine) {}
+
+    private record CodeFlow(List<ThreadFlow> threadFlows) {}
+
+    private record ThreadFlow(List<ThreadFlowLocation> locations) {}
+
+    private record ThreadFlowLocation(Location location) {}
+
     private Sarif() {}
 
     /** Renders the report. Code hosts replace an earlier report of the same {@code command}. */
-    public static JsonObject of(String command, List<TestResult> tests) {
+    public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream()
                 .filter(test -> test.isNewFailure() || test.location() != null && !test.known())
                 .toList();
         Map<String, String> rules = rules();
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
-        JsonArray described = Json.array(ids, id -> rule(id, rules.getOrDefault(id, "")));
-        JsonObject run = new JsonObject();
-        run.add("tool", object("driver", object("name", "pagetwin", "rules", described)));
-        run.add("automationDetails", object("id", command.replace(' ', '/') + "/"));
-        run.addProperty("columnKind", "unicodeCodePoints");
-        run.add("results", Json.array(findings, finding -> result(finding, ids.indexOf(ruleId(finding)))));
-        return object("$schema", SCHEMA, "version", "2.1.0", "runs", List.of(run));
+        List<Rule> described =
+                ids.stream().map(id -> rule(id, rules.getOrDefault(id, ""))).toList();
+        List<Result> results = findings.stream()
+                .map(finding -> result(finding, ids.indexOf(ruleId(finding))))
+                .toList();
+        Run run = new Run(
+                new Tool(new Driver("pagetwin", described)),
+                new AutomationDetails(command.replace(' ', '/') + "/"),
+                "unicodeCodePoints",
+                results);
+        return new Log(SCHEMA, "2.1.0", List.of(run));
     }
 
     private static Map<String, String> rules() {
@@ -55,32 +101,20 @@ public final class Sarif {
         return rules;
     }
 
-    private static JsonObject rule(String id, String sentence) {
-        JsonObject level = object("level", "error");
-        return object("id", id, "name", id, "shortDescription", text(sentence), "defaultConfiguration", level);
+    private static Rule rule(String id, String sentence) {
+        return new Rule(id, id, new Message(sentence), new Configuration("error"));
     }
 
-    private static JsonObject text(String text) {
-        return object("text", text);
-    }
-
-    private static JsonObject result(TestResult finding, int rule) {
-        JsonObject json = new JsonObject();
-        json.addProperty("ruleId", ruleId(finding));
-        json.addProperty("ruleIndex", rule);
-        json.addProperty("level", "error");
-        json.add("message", text(finding.message()));
+    private static Result result(TestResult finding, int rule) {
         TestResult.Location where = finding.location();
-        JsonArray locations = new JsonArray();
-        json.add("locations", locations);
-        json.add("partialFingerprints", fingerprint(finding.signature()));
-        if (where != null) {
-            locations.add(location(where.file(), where.line(), ""));
-            if (!where.trace().isEmpty()) {
-                json.add("codeFlows", flow(where));
-            }
-        }
-        return json;
+        return new Result(
+                ruleId(finding),
+                rule,
+                "error",
+                new Message(finding.message()),
+                where == null ? List.of() : List.of(location(where.file(), where.line(), "")),
+                fingerprint(finding.signature()),
+                where == null || where.trace().isEmpty() ? null : List.of(flow(where)));
     }
 
     private static String ruleId(TestResult finding) {
@@ -88,13 +122,10 @@ public final class Sarif {
         return where == null ? "Divergence" : where.rule();
     }
 
-    private static JsonObject location(String file, int line, String message) {
-        JsonObject physical = object("artifactLocation", object("uri", uri(file)), "region", object("startLine", line));
-        JsonObject json = object("physicalLocation", physical);
-        if (!message.isEmpty()) {
-            json.add("message", text(message));
-        }
-        return json;
+    private static Location location(String file, int line, String message) {
+        return new Location(
+                new PhysicalLocation(new ArtifactLocation(uri(file)), new Region(line)),
+                message.isEmpty() ? null : new Message(message));
     }
 
     /** A path as a URI; a relative path stays relative. */
@@ -116,20 +147,19 @@ public final class Sarif {
     }
 
     /** A hash of the failure's signature. */
-    private static JsonObject fingerprint(String what) {
+    private static Fingerprints fingerprint(String what) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(what.getBytes(StandardCharsets.UTF_8));
-            return object("signature/v1", HexFormat.of().formatHex(digest));
+            return new Fingerprints(HexFormat.of().formatHex(digest));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static JsonArray flow(TestResult.Location where) {
-        JsonArray steps =
-                Json.array(where.trace(), step -> object("location", location(where.file(), step.line(), step.text())));
-        JsonArray flows = new JsonArray();
-        flows.add(object("threadFlows", List.of(object("locations", steps))));
-        return flows;
+    private static CodeFlow flow(TestResult.Location where) {
+        List<ThreadFlowLocation> steps = where.trace().stream()
+                .map(step -> new ThreadFlowLocation(location(where.file(), step.line(), step.text())))
+                .toList();
+        return new CodeFlow(List.of(new ThreadFlow(steps)));
     }
 }

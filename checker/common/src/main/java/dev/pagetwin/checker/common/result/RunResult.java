@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.result;
 
-import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -11,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param summary lines that say what was tested
  * @param conclusion the text after the verdict on the last line; if empty, the tests are counted there
- * @param json further members of the JSON report; wall-clock figures go last, under {@code timing}
+ * @param json further members of the JSON report, or null; wall-clock figures go last, under {@code timing}
  * @param html renders the run's HTML report, given its last line; null for a table of the tests
  * @param worstFirst whether the failures precede the summary, and the last line is never wrapped
  */
@@ -19,20 +18,20 @@ public record RunResult(
         List<TestResult> tests,
         List<String> summary,
         String conclusion,
-        JsonObject json,
+        @Nullable Record json,
         @Nullable UnaryOperator<String> html,
         boolean worstFirst) {
     public RunResult(
             List<TestResult> tests,
             List<String> summary,
             String conclusion,
-            JsonObject json,
+            @Nullable Record json,
             @Nullable UnaryOperator<String> html) {
         this(tests, summary, conclusion, json, html, false);
     }
 
     public RunResult(List<TestResult> tests, List<String> summary) {
-        this(tests, summary, "", new JsonObject(), null);
+        this(tests, summary, "", null, null);
     }
 
     /** FAIL for a new failure; else INCONCLUSIVE if any test is, or if no test ran; else PASS. */

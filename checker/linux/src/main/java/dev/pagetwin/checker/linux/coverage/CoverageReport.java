@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.coverage;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.coverage.ChangedLine.Status;
@@ -16,6 +15,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The measured coverage of a series, and its text formats.
@@ -138,65 +138,85 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return text.toString();
     }
 
-    public JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("lines", counted());
-        json.addProperty("linesRan", count(Status.RAN));
-        json.add("functions", Json.array(functions(line -> true), CoverageReport::functionJson));
-        json.add("gaps", Json.array(gaps, CoverageReport::json));
-        json.add("knobs", Json.array(knobs, CoverageReport::json));
-        json.add("hunks", Json.array(hunks, CoverageReport::json));
-        return json;
+    public Record json() {
+        return new Document(
+                counted(),
+                count(Status.RAN),
+                functions(line -> true).stream().map(FunctionJson::of).toList(),
+                gaps.stream().map(GapJson::of).toList(),
+                knobs.stream().map(KnobJson::of).toList(),
+                hunks.stream().map(HunkJson::of).toList());
     }
 
-    private static JsonObject functionJson(List<ChangedLine> lines) {
-        JsonObject json = place(lines.get(0).path(), lines.get(0).number());
-        json.addProperty("name", lines.get(0).function());
-        json.addProperty("lines", lines.stream().filter(ChangedLine::counts).count());
-        json.addProperty("linesRan", lines.stream().filter(ChangedLine::ran).count());
-        return json;
-    }
+    private record Document(
+            int lines,
+            int linesRan,
+            List<FunctionJson> functions,
+            List<GapJson> gaps,
+            List<KnobJson> knobs,
+            List<HunkJson> hunks) {}
 
-    private static JsonObject json(Gap gap) {
-        JsonObject json = place(gap.lines().get(0).path(), gap.lines().get(0).number());
-        json.addProperty("function", gap.function());
-        json.addProperty("deleted", gap.lines().get(0).deleted());
-        json.addProperty("wholeFunction", gap.wholeFunction());
-        json.addProperty("lines", gap.lines().size());
-        Condition condition = gap.condition();
-        if (condition != null) {
-            JsonObject last = place(condition.path(), condition.line());
-            last.addProperty("text", condition.text());
-            json.add("lastCondition", last);
+    private record FunctionJson(String path, int line, String name, long lines, long linesRan) {
+        static FunctionJson of(List<ChangedLine> lines) {
+            ChangedLine first = lines.get(0);
+            return new FunctionJson(
+                    first.path(),
+                    first.number(),
+                    first.function(),
+                    lines.stream().filter(ChangedLine::counts).count(),
+                    lines.stream().filter(ChangedLine::ran).count());
         }
-        json.add("knobs", Json.array(gap.knobs(), CoverageReport::json));
-        return json;
     }
 
-    private static JsonObject json(Knob knob) {
-        JsonObject json = place(knob.path(), knob.line());
-        json.addProperty("name", knob.name());
-        json.addProperty("kind", knob.kind().text());
-        json.addProperty("writable", knob.writable());
-        return json;
+    private record GapJson(
+            String path,
+            int line,
+            String function,
+            boolean deleted,
+            boolean wholeFunction,
+            int lines,
+            @Json.OmitNull @Nullable ConditionJson lastCondition,
+            List<KnobJson> knobs) {
+        static GapJson of(Gap gap) {
+            ChangedLine first = gap.lines().get(0);
+            Condition condition = gap.condition();
+            return new GapJson(
+                    first.path(),
+                    first.number(),
+                    gap.function(),
+                    first.deleted(),
+                    gap.wholeFunction(),
+                    gap.lines().size(),
+                    condition == null ? null : new ConditionJson(condition.path(), condition.line(), condition.text()),
+                    gap.knobs().stream().map(KnobJson::of).toList());
+        }
     }
 
-    private static JsonObject json(HunkCoverage hunk) {
-        JsonObject json = place(hunk.file().path(), hunk.line());
-        json.addProperty("added", hunk.hunk().newCount());
-        json.addProperty("deleted", hunk.hunk().oldCount());
-        json.addProperty("text", hunk.text());
-        JsonObject lines = new JsonObject();
-        hunk.lines()
-                .forEach(line -> lines.addProperty(
+    private record ConditionJson(String path, int line, String text) {}
+
+    private record KnobJson(String path, int line, String name, String kind, boolean writable) {
+        static KnobJson of(Knob knob) {
+            return new KnobJson(
+                    knob.path(), knob.line(), knob.name(), knob.kind().text(), knob.writable());
+        }
+    }
+
+    private record HunkJson(String path, int line, int added, int deleted, String text, Map<String, String> lines) {
+        static HunkJson of(HunkCoverage hunk) {
+            Map<String, String> statuses = new LinkedHashMap<>();
+            for (ChangedLine line : hunk.lines()) {
+                statuses.put(
                         (line.deleted() ? "-" : "") + line.number(),
-                        line.status().text()));
-        json.add("lines", lines);
-        return json;
-    }
-
-    private static JsonObject place(String path, int line) {
-        return Json.object("path", path, "line", line);
+                        line.status().text());
+            }
+            return new HunkJson(
+                    hunk.file().path(),
+                    hunk.line(),
+                    hunk.hunk().newCount(),
+                    hunk.hunk().oldCount(),
+                    hunk.text(),
+                    statuses);
+        }
     }
 
     private Collection<List<ChangedLine>> functions(Predicate<ChangedLine> filter) {

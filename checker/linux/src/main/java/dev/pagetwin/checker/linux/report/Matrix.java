@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.linux.report;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.linux.compare.Change;
 import dev.pagetwin.checker.linux.observe.PageState;
 import dev.pagetwin.checker.linux.search.Transition;
@@ -48,39 +45,34 @@ public final class Matrix {
     }
 
     /** It has a table for each backing and folio size. */
-    public static JsonObject of(List<Transition> shown, List<Change> changes) {
+    public static Record of(List<Transition> shown, List<Change> changes) {
         Matrix matrix = new Matrix(shown, changes);
-        Map<String, JsonArray> states = new TreeMap<>();
+        Map<String, List<StateJson>> states = new TreeMap<>();
         matrix.byState.forEach((state, made) -> states.computeIfAbsent(
-                        state.start().get("backing") + "," + state.start().get("folio"), any -> new JsonArray())
+                        state.start().get("backing") + "," + state.start().get("folio"), any -> new ArrayList<>())
                 .add(matrix.state(state, made)));
-        JsonArray tables = new JsonArray();
-        states.forEach((name, some) -> tables.add(Json.object("name", name, "states", some)));
-        return Json.object("tables", tables, "texts", Json.strings(new ArrayList<String>(matrix.texts.keySet())));
+        List<TableJson> tables = new ArrayList<>();
+        states.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
+        return new Document(tables, new ArrayList<String>(matrix.texts.keySet()));
     }
 
-    private JsonObject state(State state, List<Transition> made) {
+    private StateJson state(State state, List<Transition> made) {
         List<String> lines = made.get(0).program().toString().lines().toList();
         List<String> path = lines.subList(0, lines.size() - 1);
-        JsonArray cells = new JsonArray();
+        List<Integer> cells = new ArrayList<>();
         for (Transition one : made) {
             cells.add(index(one.call().toString()));
             cells.add(mark(one).ordinal());
             cells.add(index(changed.getOrDefault(state.then(one.move()), "")));
         }
-        return Json.object(
-                "start",
+        return new StateJson(
                 state.start().toString(),
-                "program",
                 String.join("\n", path),
-                "steps",
-                Json.strings(path.subList(path.size() - state.depth(), path.size())),
-                "pages",
-                Json.strings(pages.getOrDefault(state, List.of()).stream()
+                path.subList(path.size() - state.depth(), path.size()),
+                pages.getOrDefault(state, List.of()).stream()
                         .map(Object::toString)
                         .distinct()
-                        .toList()),
-                "transitions",
+                        .toList(),
                 cells);
     }
 
@@ -99,4 +91,12 @@ public final class Matrix {
     private int index(String text) {
         return texts.computeIfAbsent(text, any -> texts.size());
     }
+
+    private record Document(List<TableJson> tables, List<String> texts) {}
+
+    private record TableJson(String name, List<StateJson> states) {}
+
+    /** A transition is three numbers: its call, its mark and its difference from the base. */
+    private record StateJson(
+            String start, String program, List<String> steps, List<String> pages, List<Integer> transitions) {}
 }

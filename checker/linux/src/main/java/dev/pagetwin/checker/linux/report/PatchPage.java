@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.report;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.html.Templates;
 import dev.pagetwin.checker.common.report.RunReport;
@@ -40,7 +39,7 @@ public record PatchPage(
         CoverageReport coverage,
         List<String> summary,
         List<String> complete,
-        @Nullable JsonObject matrix) {
+        @Nullable Record matrix) {
     private static final int CONTEXT = 3;
 
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
@@ -49,7 +48,7 @@ public record PatchPage(
 
     /** A self-contained page. It links to the files that {@link RunReport#writeHtml} puts beside it. */
     public String html() {
-        JsonObject data = matrix;
+        Record data = matrix;
         Map<String, Object> model = new HashMap<>();
         model.put("title", verdict);
         model.put("look", problems.isEmpty() ? "ran" : "verdict");

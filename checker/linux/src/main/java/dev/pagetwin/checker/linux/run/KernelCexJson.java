@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.cex.KernelCex;
@@ -11,56 +8,68 @@ import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
 import dev.pagetwin.spec.syscall.Program;
 import dev.pagetwin.spec.syscall.Violation;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** A kernel counterexample as JSON. Each call has all its arguments, defaults included. */
-public final class KernelCexJson {
-    private KernelCexJson() {}
-
-    public static JsonObject of(KernelCex cex) {
-        JsonObject json = new JsonObject();
-        json.addProperty("kernel", cex.kernel());
-        json.addProperty("pageSize", cex.pageSize());
-        json.addProperty("replay", cex.replay());
-        json.add(
-                "earlier",
-                Json.strings(
-                        cex.finding().earlier().stream().map(Program::toString).toList()));
-        json.add("setup", call(cex.finding().program().setup()));
-        json.add("calls", Json.array(cex.finding().program().calls(), KernelCexJson::call));
-        json.add("failure", failure(cex.finding().failure()));
-        return json;
+public record KernelCexJson(
+        String kernel,
+        int pageSize,
+        String replay,
+        List<String> earlier,
+        CallJson setup,
+        List<CallJson> calls,
+        FailureJson failure) {
+    public static KernelCexJson of(KernelCex cex) {
+        Program program = cex.finding().program();
+        return new KernelCexJson(
+                cex.kernel(),
+                cex.pageSize(),
+                cex.replay(),
+                cex.finding().earlier().stream().map(Program::toString).toList(),
+                CallJson.of(program.setup()),
+                program.calls().stream().map(CallJson::of).toList(),
+                FailureJson.of(cex.finding().failure()));
     }
 
-    private static JsonObject call(Call call) {
-        JsonObject json = new JsonObject();
-        json.addProperty("call", call.type().text());
-        for (Arg arg : call.type().args()) {
-            int value = call.get(arg);
-            json.add(arg.text(), arg.words().isEmpty() ? new JsonPrimitive(value) : new JsonPrimitive(arg.text(value)));
+    record CallJson(String call, @Json.Inline Map<String, Object> arguments) {
+        static CallJson of(Call call) {
+            Map<String, Object> arguments = new LinkedHashMap<>();
+            for (Arg arg : call.type().args()) {
+                int value = call.get(arg);
+                arguments.put(arg.text(), arg.words().isEmpty() ? value : arg.text(value));
+            }
+            return new CallJson(call.type().text(), arguments);
         }
-        return json;
     }
 
-    private static JsonObject failure(Failure failure) {
-        JsonObject json = new JsonObject();
-        json.addProperty("oracle", Output.lower(failure.source()));
-        json.addProperty("kind", Output.lower(failure.kind()));
-        json.addProperty("title", failure.title());
-        json.addProperty("call", failure.call());
-        json.addProperty("message", failure.message());
-        Violation.Mismatch value = failure.mismatch();
-        json.add("value", value == null ? JsonNull.INSTANCE : mismatch(value));
-        json.add("detail", Json.strings(failure.detail().lines().toList()));
-        return json;
+    record FailureJson(
+            String oracle,
+            String kind,
+            String title,
+            int call,
+            String message,
+            @Nullable MismatchJson value,
+            List<String> detail) {
+        static FailureJson of(Failure failure) {
+            Violation.Mismatch mismatch = failure.mismatch();
+            return new FailureJson(
+                    Output.lower(failure.source()),
+                    Output.lower(failure.kind()),
+                    failure.title(),
+                    failure.call(),
+                    failure.message(),
+                    mismatch == null ? null : MismatchJson.of(mismatch),
+                    failure.detail().lines().toList());
+        }
     }
 
-    private static JsonObject mismatch(Violation.Mismatch value) {
-        JsonObject json = new JsonObject();
-        json.addProperty("kind", Output.lower(value.kind()));
-        json.addProperty("page", value.page());
-        json.addProperty("granule", value.granule());
-        json.addProperty("found", value.found());
-        json.add("allowed", Json.array(value.allowed(), JsonPrimitive::new));
-        return json;
+    record MismatchJson(String kind, int page, int granule, long found, List<Long> allowed) {
+        static MismatchJson of(Violation.Mismatch value) {
+            return new MismatchJson(
+                    Output.lower(value.kind()), value.page(), value.granule(), value.found(), value.allowed());
+        }
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.RunReport;
@@ -56,7 +55,7 @@ record KernelReport(
     record Note(Topic topic, String text, boolean brief) {}
 
     /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
-    record Searched(String extent, JsonObject json, Supplier<JsonObject> matrix) {}
+    record Searched(String extent, Record json, Supplier<Record> matrix) {}
 
     /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
     RunResult written(RunContext context, boolean verbose) {
@@ -201,12 +200,19 @@ record KernelReport(
         return lines;
     }
 
-    private JsonObject json() {
-        JsonObject json = Json.object("summary", Json.strings(lines(false, changes())), "counters", counters);
-        Stream.ofNullable(search).forEach(search -> json.add("exploration", search.json()));
-        Stream.ofNullable(coverage).forEach(coverage -> json.add("coverage", coverage.json()));
-        return json;
+    private Record json() {
+        return new Document(
+                lines(false, changes()),
+                counters,
+                search == null ? null : search.json(),
+                coverage == null ? null : coverage.json());
     }
+
+    private record Document(
+            List<String> summary,
+            Map<String, Long> counters,
+            @Json.OmitNull @Nullable Record exploration,
+            @Json.OmitNull @Nullable Record coverage) {}
 
     private String html(String title) {
         return new PatchPage(

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -28,7 +26,6 @@ import dev.pagetwin.checker.linux.vm.Trace;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.spec.syscall.Arg;
 import dev.pagetwin.spec.syscall.Call;
-import dev.pagetwin.spec.syscall.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -74,25 +71,21 @@ record SearchReport(
         KernelSummary summary = run.summary();
         List<Transition> transitions = corpus.transitions();
         long states = transitions.stream().map(Transition::from).distinct().count();
-        JsonObject json = Json.object("strategies", Json.array(rows, SearchReport::json), "states", states);
-        json.addProperty("transitions", transitions.size());
-        json.addProperty(
-                "ranPatch", transitions.stream().filter(Transition::ranPatch).count());
-        json.addProperty("compared", count(transitions, Result.COMPARED));
+
         describeStrategies(summary);
         describeTransitions(summary, transitions, states);
         describeValues(summary, transitions);
         describeCounts(summary);
         summary.replayed(corpus.total().replayed());
         summary.lacks(run.features());
+        List<ChangeJson> behaviourChanges = null;
+        List<CostJson> costChanges = null;
         Comparison found = comparison;
         if (found == null) {
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().compared()) {
-            json.add(
-                    "behaviourChanges",
-                    addChanges(found.changes(), run, policy, count(transitions, Result.COMPARED) > 0));
-            json.add("costChanges", Json.array(found.costs(), SearchReport::json));
+            behaviourChanges = addChanges(found.changes(), run, policy, count(transitions, Result.COMPARED) > 0);
+            costChanges = found.costs().stream().map(CostJson::of).toList();
             describeCosts(summary, found.costs());
             leftOut(
                     summary,
@@ -107,7 +100,15 @@ record SearchReport(
                 .filter(row -> row.run() > 0)
                 .map(row -> Phrases.count(row.run(), row.strategy().unit()))
                 .collect(Collectors.joining(", "));
-        Supplier<JsonObject> matrix = () -> Matrix.of(
+        Document json = new Document(
+                rows.stream().map(StrategyJson::of).toList(),
+                states,
+                transitions.size(),
+                transitions.stream().filter(Transition::ranPatch).count(),
+                count(transitions, Result.COMPARED),
+                behaviourChanges,
+                costChanges);
+        Supplier<Record> matrix = () -> Matrix.of(
                 Redaction.transitions(transitions, triage.ofBase()), found == null ? List.of() : found.changes());
         summary.searched(
                 new KernelReport.Searched(extent, json, matrix), corpus.total().statistics());
@@ -268,9 +269,9 @@ record SearchReport(
         }
     }
 
-    private JsonArray addChanges(List<Change> changes, KernelRun run, Policy policy, boolean compared) {
+    private List<ChangeJson> addChanges(List<Change> changes, KernelRun run, Policy policy, boolean compared) {
         List<TestResult> tests = new ArrayList<>();
-        JsonArray json = new JsonArray();
+        List<ChangeJson> json = new ArrayList<>();
         for (Change change : changes) {
             Finding cex = change.counterexample();
             if (run.summary().isNewChange(KernelFailures.name(cex), change.signature())) {
@@ -281,7 +282,7 @@ record SearchReport(
                         .withDetail(String.join("\n", details(change, culprit)));
                 Path file = run.failures().path(cex, test.name() + Counterexamples.ENDING);
                 tests.add(run.failures().write(cex, file) ? test.withCounterexample(file) : test);
-                json.add(json(change, culprit, file));
+                json.add(ChangeJson.of(change, culprit, file));
             }
         }
         long hidden = corpus.privateDifferences();
@@ -370,39 +371,59 @@ record SearchReport(
         return String.format(Locale.ROOT, "%,d", value);
     }
 
-    private static JsonObject json(Row row) {
-        return Json.object(
-                "name", row.strategy().toString(), "run", row.run(), "possible", row.possible(), "steps", row.cost());
+    private record Document(
+            List<StrategyJson> strategies,
+            long states,
+            int transitions,
+            long ranPatch,
+            long compared,
+            @Json.OmitNull @Nullable List<ChangeJson> behaviourChanges,
+            @Json.OmitNull @Nullable List<CostJson> costChanges) {}
+
+    private record StrategyJson(String name, long run, long possible, long steps) {
+        static StrategyJson of(Row row) {
+            return new StrategyJson(row.strategy().toString(), row.run(), row.possible(), row.cost());
+        }
     }
 
-    private static JsonObject json(Change change, String culprit, Path file) {
-        Behaviour.Difference difference = change.difference();
-        JsonObject json = Json.object("signature", change.signature());
-        json.addProperty("category", Output.lower(difference.observable().category()));
-        json.addProperty("observable", difference.observable().toString());
-        json.addProperty("now", difference.now());
-        json.addProperty("was", difference.was());
-        json.add("also", Json.strings(change.others()));
-        json.addProperty("transitions", change.transitions().size());
-        json.addProperty(
-                "ranPatch", change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch));
-        json.addProperty("patch", culprit);
-        json.addProperty("counterexample", String.valueOf(file.getFileName()));
-        json.add("program", json(change.program()));
-        return json;
+    private record ChangeJson(
+            String signature,
+            String category,
+            String observable,
+            String now,
+            String was,
+            Set<String> also,
+            int transitions,
+            boolean ranPatch,
+            String patch,
+            String counterexample,
+            List<String> program) {
+        static ChangeJson of(Change change, String culprit, Path file) {
+            Behaviour.Difference difference = change.difference();
+            return new ChangeJson(
+                    change.signature(),
+                    Output.lower(difference.observable().category()),
+                    difference.observable().toString(),
+                    difference.now(),
+                    difference.was(),
+                    change.others(),
+                    change.transitions().size(),
+                    change.inRace() || change.transitions().stream().anyMatch(Transition::ranPatch),
+                    culprit,
+                    String.valueOf(file.getFileName()),
+                    change.program().toString().lines().toList());
+        }
     }
 
-    private static JsonObject json(CostChange cost) {
-        return Json.object(
-                "call", cost.type().text(),
-                "metric", Output.lower(cost.metric()),
-                "now", cost.now(),
-                "was", cost.was(),
-                "transitions", cost.transitions(),
-                "program", json(cost.example().program()));
-    }
-
-    private static JsonArray json(Program program) {
-        return Json.strings(program.toString().lines().toList());
+    private record CostJson(String call, String metric, long now, long was, long transitions, List<String> program) {
+        static CostJson of(CostChange cost) {
+            return new CostJson(
+                    cost.type().text(),
+                    Output.lower(cost.metric()),
+                    cost.now(),
+                    cost.was(),
+                    cost.transitions(),
+                    cost.example().program().toString().lines().toList());
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.linux.coverage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.linux.patch.Series;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -225,7 +226,8 @@ class PatchCoverageTest {
         PatchCoverage coverage = coverage("b.S", "x0", "x1");
         CoverageReport report = coverage.measure(ran);
         assertThat(report.lcov()).isEqualTo("SF:b.S\nDA:3,1\nDA:6,0\nend_of_record\n");
-        assertThat(report.json().get("linesRan").getAsInt()).isEqualTo(1);
+        assertThat(Json.of(report.json()).getAsJsonObject().get("linesRan").getAsInt())
+                .isEqualTo(1);
         assertThat(coverage.measure(coverage.changedCode()).functionsThatRan()).isEqualTo("b.S:3,6");
     }
 }

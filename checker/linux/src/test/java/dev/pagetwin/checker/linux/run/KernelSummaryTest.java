@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
@@ -104,7 +105,7 @@ class KernelSummaryTest {
                 .content()
                 .startsWith(result.lastLine())
                 .contains("lost tags at call 5", "3 files compiled", path + ":29", "(needs KSM): old.cex");
-        assertThat(result.json().toString()).contains("3 files compiled", path + ":29");
+        assertThat(Json.of(result.json()).toString()).contains("3 files compiled", path + ":29");
     }
 
     @Test

@@ -1,10 +1,5 @@
 package dev.pagetwin.checker.model.html;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
-import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.report.CexJson;
@@ -37,88 +32,100 @@ final class CexReportJson {
         this.report = report;
     }
 
-    static JsonObject of(CexReportData report) {
+    static Record of(CexReportData report) {
         return new CexReportJson(report).json();
     }
 
-    private JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("version", VERSION);
-        JsonObject about = CexJson.of(report.cex());
-        about.remove("steps");
-        json.add("counterexample", about);
-        json.add("steps", steps());
-        json.add("history", Json.array(report.history(), sentence -> numbers(sentence.step(), text(sentence.text()))));
-        json.add(
-                "lanes",
-                Json.array(report.lanes(), lane -> numbers(text(lane.kind().id()), text(lane.name()))));
-        json.add("changes", changes());
-        json.add("paths", Json.array(report.states().paths(), path -> new JsonPrimitive(text(path))));
-        json.add("states", states());
-        json.add("words", words());
-        json.addProperty("possibleFrom", report.possibleFrom());
-        json.add("kinds", kinds());
-        json.add("possible", possible());
-        json.add("properties", Json.array(report.exercised(), CexReportJson::marks));
-        json.add("found", Json.array(report.found(), op -> new JsonPrimitive(OpText.of(op))));
-        json.add("texts", Json.strings(new ArrayList<String>(texts.keySet())));
-        return json;
+    private Record json() {
+        // The texts come last, because the other arguments add to them.
+        return new Document(
+                VERSION,
+                CexJson.withoutSteps(report.cex()),
+                steps(),
+                report.history().stream()
+                        .map(sentence -> List.of(sentence.step(), text(sentence.text())))
+                        .toList(),
+                report.lanes().stream()
+                        .map(lane -> List.of(text(lane.kind().id()), text(lane.name())))
+                        .toList(),
+                changes(),
+                report.states().paths().stream().map(this::text).toList(),
+                states(),
+                words(),
+                report.possibleFrom(),
+                kinds(),
+                possible(),
+                report.exercised().stream().map(PropertyJson::of).toList(),
+                report.found().stream().map(OpText::of).toList(),
+                new ArrayList<String>(texts.keySet()));
     }
+
+    private record Document(
+            int version,
+            CexJson counterexample,
+            List<List<Integer>> steps,
+            List<List<Integer>> history,
+            List<List<Integer>> lanes,
+            List<List<List<Object>>> changes,
+            List<Integer> paths,
+            List<List<Integer>> states,
+            List<List<Integer>> words,
+            int possibleFrom,
+            List<List<Integer>> kinds,
+            List<List<List<Integer>>> possible,
+            List<PropertyJson> properties,
+            List<String> found,
+            List<String> texts) {}
 
     private int text(String text) {
         return texts.computeIfAbsent(text, t -> texts.size());
     }
 
-    private static JsonArray numbers(int... values) {
-        JsonArray array = new JsonArray();
-        for (int value : values) {
-            array.add(value);
-        }
-        return array;
+    private List<List<Integer>> steps() {
+        List<Counterexample.Step> taken = report.cex().steps().subList(0, report.steps());
+        return taken.stream().map(this::step).toList();
     }
 
-    private JsonArray steps() {
-        List<Counterexample.Step> taken = report.cex().steps().subList(0, report.steps());
-        return Json.array(taken, step -> {
-            Op op = step.op();
-            return numbers(
-                    text(Ops.kindOf(op).name()),
-                    text(OpText.args(op)),
-                    text(step.result().text()));
-        });
+    private List<Integer> step(Counterexample.Step step) {
+        Op op = step.op();
+        return List.of(
+                text(Ops.kindOf(op).name()),
+                text(OpText.args(op)),
+                text(step.result().text()));
     }
 
     // ---- timelines
 
-    private JsonArray changes() {
-        List<JsonArray> bySteps = new ArrayList<>();
+    private List<List<List<Object>>> changes() {
+        List<List<List<Object>>> bySteps = new ArrayList<>();
         for (int step = 0; step <= report.steps(); step++) {
-            bySteps.add(new JsonArray());
+            bySteps.add(new ArrayList<>());
         }
         for (int i = 0; i < report.lanes().size(); i++) {
             for (Lane.Change change : report.lanes().get(i).changes()) {
-                JsonArray cell = numbers(i);
+                List<Object> cell = new ArrayList<>();
+                cell.add(i);
                 change.attributes().forEach(attribute -> cell.add(attribute(attribute)));
                 bySteps.get(change.step()).add(cell);
             }
         }
-        return Json.array(bySteps, cells -> cells);
+        return bySteps;
     }
 
-    private JsonElement attribute(Lane.Attribute attribute) {
+    private Object attribute(Lane.Attribute attribute) {
         String impl = attribute.impl();
         int spec = text(attribute.spec());
-        return impl == null ? new JsonPrimitive(spec) : numbers(spec, text(impl));
+        return impl == null ? spec : List.of(spec, text(impl));
     }
 
     // ---- states
 
-    private JsonArray states() {
+    private List<List<Integer>> states() {
         List<String> paths = report.states().paths();
-        JsonArray stepStates = new JsonArray();
+        List<List<Integer>> stepStates = new ArrayList<>();
         Map<Integer, List<Integer>> before = new LinkedHashMap<>();
         for (States.StepState stepState : report.states().stepStates()) {
-            JsonArray changed = new JsonArray();
+            List<Integer> changed = new ArrayList<>();
             for (int i = 0; i < paths.size(); i++) {
                 List<Integer> now = sides(stepState, paths.get(i));
                 if (!now.equals(before.getOrDefault(i, List.of(GONE, GONE)))) {
@@ -142,12 +149,12 @@ final class CexReportJson {
         return text == null ? GONE : text(text);
     }
 
-    private JsonArray words() {
+    private List<List<Integer>> words() {
         List<String> paths = report.states().paths();
-        JsonArray stepStates = new JsonArray();
+        List<List<Integer>> stepStates = new ArrayList<>();
         Map<String, String> before = Map.of();
         for (States.StepState stepState : report.states().stepStates()) {
-            JsonArray changed = new JsonArray();
+            List<Integer> changed = new ArrayList<>();
             for (int i = 0; i < paths.size(); i++) {
                 String word = stepState.words().get(paths.get(i));
                 if (!Objects.equals(word, before.get(paths.get(i)))) {
@@ -163,21 +170,23 @@ final class CexReportJson {
 
     // ---- enabled operations
 
-    private JsonArray kinds() {
+    private List<List<Integer>> kinds() {
         List<EnabledOps> first =
                 report.possible().isEmpty() ? List.of() : report.possible().get(0);
-        return Json.array(first, kind -> numbers(text(kind.name()), kind.all()));
+        return first.stream()
+                .map(kind -> List.of(text(kind.name()), kind.all()))
+                .toList();
     }
 
-    private JsonArray possible() {
-        JsonArray stepStates = new JsonArray();
+    private List<List<List<Integer>>> possible() {
+        List<List<List<Integer>>> stepStates = new ArrayList<>();
         List<EnabledOps> before = List.of();
         for (List<EnabledOps> now : report.possible()) {
-            JsonArray changed = new JsonArray();
+            List<List<Integer>> changed = new ArrayList<>();
             for (int i = 0; i < now.size(); i++) {
                 EnabledOps kind = now.get(i);
                 if (before.isEmpty() || !kind.equals(before.get(i))) {
-                    changed.add(numbers(i, kind.possible(), text(kind.can()), text(kind.cannot())));
+                    changed.add(List.of(i, kind.possible(), text(kind.can()), text(kind.cannot())));
                 }
             }
             stepStates.add(changed);
@@ -186,9 +195,10 @@ final class CexReportJson {
         return stepStates;
     }
 
-    private static JsonObject marks(Marks row) {
-        return Json.object(
-                "name", row.name(), "sentence", row.sentence(), "monitor", row.monitor(), "marks", row.runs());
+    private record PropertyJson(String name, String sentence, boolean monitor, String marks) {
+        static PropertyJson of(Marks row) {
+            return new PropertyJson(row.name(), row.sentence(), row.monitor(), row.runs());
+        }
     }
 
     /** Whether the replay failed at the recorded step, with the recorded failure class. */

@@ -1,57 +1,85 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
+import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.ValueText;
+import java.util.List;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** JSON output for counterexamples. */
-public final class CexJson {
-    private CexJson() {}
-
-    /** Converts a counterexample to JSON. */
-    public static JsonObject of(Counterexample cex) {
-        JsonObject json = new JsonObject();
-        json.addProperty("id", cex.id());
-        json.addProperty("title", cex.title());
-        json.addProperty("design", cex.design());
-        json.add("bug", Json.orNull(cex.bug()));
-        json.addProperty("preset", cex.preset());
-        json.addProperty("compare", ValueText.text(cex.compare()));
-        json.addProperty("verdict", cex.divergence().failure().verdict());
-        json.addProperty("minimal", cex.minimal().text());
-        json.addProperty("source", cex.source());
-        json.add("description", Json.strings(cex.description()));
-        json.add("steps", Json.array(cex.steps(), CexJson::step));
-        json.add("divergence", divergence(cex.divergence()));
-        json.add("harm", cex.end() == null ? JsonNull.INSTANCE : harm(cex, cex.end()));
-        json.addProperty("why", cex.why());
-        return json;
+public record CexJson(
+        String id,
+        String title,
+        String design,
+        @Nullable String bug,
+        String preset,
+        String compare,
+        String verdict,
+        String minimal,
+        String source,
+        List<String> description,
+        @Json.OmitNull @Nullable List<StepJson> steps,
+        DivergenceJson divergence,
+        @Nullable HarmJson harm,
+        String why) {
+    public static CexJson of(Counterexample cex) {
+        return of(cex, cex.steps().stream().map(StepJson::of).toList());
     }
 
-    private static JsonObject harm(Counterexample cex, Counterexample.End end) {
-        JsonObject json = new JsonObject();
-        json.addProperty("step", cex.allSteps().size());
-        json.addProperty("property", end.harm().property());
-        json.addProperty("words", end.harm().words());
-        json.add("steps", Json.array(end.steps(), CexJson::step));
-        return json;
+    /** For the HTML report, which has its own encoding of the steps. */
+    public static CexJson withoutSteps(Counterexample cex) {
+        return of(cex, null);
     }
 
-    private static JsonObject step(Counterexample.Step step) {
-        return Json.object("op", OpText.of(step.op()), "result", step.result().text());
+    private static CexJson of(Counterexample cex, @Nullable List<StepJson> steps) {
+        Counterexample.End end = cex.end();
+        return new CexJson(
+                cex.id(),
+                cex.title(),
+                cex.design(),
+                cex.bug(),
+                cex.preset(),
+                ValueText.text(cex.compare()),
+                cex.divergence().failure().verdict(),
+                cex.minimal().text(),
+                cex.source(),
+                cex.description(),
+                steps,
+                DivergenceJson.of(cex.divergence()),
+                end == null ? null : HarmJson.of(cex, end),
+                cex.why());
     }
 
-    /** Converts a divergence to JSON. */
-    private static JsonObject divergence(Divergence divergence) {
-        JsonObject json = new JsonObject();
-        json.addProperty("class", ValueText.text(divergence.failure()));
-        json.addProperty("step", divergence.step());
-        json.add("breaks", Json.strings(divergence.broken()));
-        json.add("differences", Json.of(divergence.differences()));
-        return json;
+    record HarmJson(int step, String property, String words, List<StepJson> steps) {
+        static HarmJson of(Counterexample cex, Counterexample.End end) {
+            return new HarmJson(
+                    cex.allSteps().size(),
+                    end.harm().property(),
+                    end.harm().words(),
+                    end.steps().stream().map(StepJson::of).toList());
+        }
+    }
+
+    record StepJson(String op, String result) {
+        static StepJson of(Counterexample.Step step) {
+            return new StepJson(OpText.of(step.op()), step.result().text());
+        }
+    }
+
+    record DivergenceJson(
+            @SerializedName("class") String failure,
+            int step,
+            List<String> breaks,
+            List<? extends Record> differences) {
+        static DivergenceJson of(Divergence divergence) {
+            return new DivergenceJson(
+                    ValueText.text(divergence.failure()),
+                    divergence.step(),
+                    divergence.broken(),
+                    divergence.differences());
+        }
     }
 }

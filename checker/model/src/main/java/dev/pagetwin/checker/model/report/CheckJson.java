@@ -1,106 +1,123 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.search.InFlight;
 import dev.pagetwin.checker.model.search.PresetRow;
 import dev.pagetwin.checker.model.search.RaceCoverage;
-import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.OpKind;
 import dev.pagetwin.spec.op.Ops;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The JSON report of a check. */
-public final class CheckJson {
-    private CheckJson() {}
-
-    /** Renders the report. */
-    public static JsonObject of(CheckReport report) {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "check");
-        json.addProperty("verdict", report.verdict().name().toLowerCase(Locale.ROOT));
-        json.addProperty("because", report.sentence());
-        json.addProperty("interrupted", report.interrupted());
-        json.addProperty("design", report.design());
-        json.addProperty("seed", report.seed());
-        json.addProperty("limit", report.limit());
-        json.addProperty("steps", report.coverage().steps());
-        json.add("notes", Json.strings(report.notes()));
-        json.add("presets", Json.array(report.presets(), CheckJson::preset));
-        json.add("operations", Json.array(Ops.KINDS, kind -> operation(kind, report.counts(kind.name()))));
-        json.add("properties", Json.array(CheckReport.properties().toList(), name -> property(report, name)));
-        json.add("blocks", blocks(report.coverage().blocks()));
-        json.add("races", races(report.coverage().races()));
-        json.add("counterexamples", replayed(report.replayed()));
-        json.add("neverReached", Json.strings(report.neverReached()));
+public record CheckJson(
+        String command,
+        String verdict,
+        String because,
+        boolean interrupted,
+        String design,
+        long seed,
+        String limit,
+        long steps,
+        List<String> notes,
+        List<PresetJson> presets,
+        List<OperationJson> operations,
+        List<PropertyJson> properties,
+        Map<String, Long> blocks,
+        Map<String, Map<String, Long>> races,
+        ReplayedJson counterexamples,
+        List<String> neverReached,
+        @Nullable DivergedJson divergence,
+        Timing timing) {
+    public static CheckJson of(CheckReport report) {
+        Map<String, Long> blocks = new LinkedHashMap<>();
+        report.coverage().blocks().forEach((change, times) -> blocks.put(change.text(), times));
         CheckReport.Diverged diverged = report.divergence();
-        json.add("divergence", diverged == null ? JsonNull.INSTANCE : diverged(diverged));
-        json.add("timing", timing(report));
-        return json;
+        return new CheckJson(
+                "check",
+                report.verdict().name().toLowerCase(Locale.ROOT),
+                report.sentence(),
+                report.interrupted(),
+                report.design(),
+                report.seed(),
+                report.limit(),
+                report.coverage().steps(),
+                report.notes(),
+                report.presets().stream().map(PresetJson::of).toList(),
+                Ops.KINDS.stream()
+                        .map(kind -> OperationJson.of(kind, report.counts(kind.name())))
+                        .toList(),
+                CheckReport.properties()
+                        .map(name -> new PropertyJson(name, report.preconditions(name)))
+                        .toList(),
+                blocks,
+                races(report.coverage().races()),
+                ReplayedJson.of(report.replayed()),
+                report.neverReached(),
+                diverged == null ? null : new DivergedJson(CexJson.of(diverged.counterexample()), diverged.file()),
+                Timing.of(report));
     }
 
-    private static JsonObject preset(PresetRow row) {
-        return Json.object("name", row.preset(), "steps", row.steps(), "runs", row.runs());
-    }
-
-    private static JsonObject operation(OpKind kind, Coverage.Counts counts) {
-        JsonObject reasons = new JsonObject();
-        counts.rejected().forEach((reason, n) -> reasons.addProperty(reason.text(), n));
-        return Json.object(
-                "name", kind.name(), "taken", counts.taken(), "failed", counts.failed(), "rejected", reasons);
-    }
-
-    private static JsonObject property(CheckReport report, String name) {
-        return Json.object("name", name, "preconditionMet", report.preconditions(name));
-    }
-
-    private static JsonObject blocks(Map<BlockChange, Long> counts) {
-        JsonObject json = new JsonObject();
-        counts.forEach((change, times) -> json.addProperty(change.text(), times));
-        return json;
-    }
-
-    private static JsonObject races(RaceCoverage races) {
-        JsonObject json = new JsonObject();
+    private static Map<String, Map<String, Long>> races(RaceCoverage races) {
+        Map<String, Map<String, Long>> rows = new LinkedHashMap<>();
         for (int i = 0; i < InFlight.ALL.size(); i++) {
-            JsonObject row = new JsonObject();
+            Map<String, Long> row = new LinkedHashMap<>();
             for (int j = 0; j < Ops.KINDS.size(); j++) {
-                row.addProperty(Ops.KINDS.get(j).name(), races.taken(i, j));
+                row.put(Ops.KINDS.get(j).name(), races.taken(i, j));
             }
-            json.add(InFlight.ALL.get(i).name(), row);
+            rows.put(InFlight.ALL.get(i).name(), row);
         }
-        return json;
+        return rows;
     }
 
-    private static JsonObject replayed(Replayed replayed) {
-        JsonObject json = new JsonObject();
-        json.addProperty("files", replayed.files());
-        json.addProperty("held", replayed.held());
-        json.add("findings", Json.strings(replayed.findings()));
-        json.add("bugsCaught", Json.of(replayed.bugs()));
-        if (replayed.onTarget()) {
-            json.add("skippedFiles", Json.of(replayed.skips()));
+    record PresetJson(String name, long steps, long runs) {
+        static PresetJson of(PresetRow row) {
+            return new PresetJson(row.preset(), row.steps(), row.runs());
         }
-        return json;
     }
 
-    private static JsonObject diverged(CheckReport.Diverged diverged) {
-        JsonObject json = CexJson.of(diverged.counterexample());
-        json.addProperty("file", diverged.file());
-        return json;
+    record OperationJson(String name, long taken, long failed, Map<String, Long> rejected) {
+        static OperationJson of(OpKind kind, Coverage.Counts counts) {
+            Map<String, Long> rejected = new LinkedHashMap<>();
+            counts.rejected().forEach((reason, times) -> rejected.put(reason.text(), times));
+            return new OperationJson(kind.name(), counts.taken(), counts.failed(), rejected);
+        }
     }
 
-    private static JsonObject timing(CheckReport report) {
-        JsonObject presets = new JsonObject();
-        for (PresetRow row : report.presets()) {
-            JsonObject json = new JsonObject();
-            json.addProperty("seconds", Json.seconds(row.nanos()));
-            json.addProperty("stepsPerSecond", row.perSecond());
-            presets.add(row.preset(), json);
+    record PropertyJson(String name, long preconditionMet) {}
+
+    record DivergedJson(
+            @Json.Inline CexJson counterexample, @Nullable String file) {}
+
+    record PresetTiming(double seconds, long stepsPerSecond) {}
+
+    record ReplayedJson(
+            int files,
+            int held,
+            List<String> findings,
+            Map<String, Boolean> bugsCaught,
+            @Json.OmitNull @Nullable Map<String, Integer> skippedFiles) {
+        static ReplayedJson of(Replayed replayed) {
+            return new ReplayedJson(
+                    replayed.files(),
+                    replayed.held(),
+                    replayed.findings(),
+                    replayed.bugs(),
+                    replayed.onTarget() ? replayed.skips() : null);
         }
-        return Json.object("seconds", Json.seconds(report.nanos()), "presets", presets);
+    }
+
+    record Timing(double seconds, Map<String, PresetTiming> presets) {
+        static Timing of(CheckReport report) {
+            Map<String, PresetTiming> presets = new LinkedHashMap<>();
+            for (PresetRow row : report.presets()) {
+                presets.put(row.preset(), new PresetTiming(Json.seconds(row.nanos()), row.perSecond()));
+            }
+            return new Timing(Json.seconds(report.nanos()), presets);
+        }
     }
 }

@@ -1,88 +1,116 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.engine.SearchResult;
 import dev.pagetwin.checker.model.search.pair.ExplorationResult;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** An exhaustive search as one JSON document. */
-final class ExploreJson {
-    private ExploreJson() {}
-
-    static JsonObject of(ExploreReport report) {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "explore");
-        json.addProperty("verdict", report.verdict().name().toLowerCase(Locale.ROOT));
-        json.addProperty("because", report.sentence());
-        json.addProperty("subject", report.subject());
-        json.add("notes", Json.strings(report.notes()));
-        json.add("presets", Json.array(report.rows(), ExploreJson::preset));
-        json.add("left", Json.strings(report.left()));
-        json.add("neverReached", Json.strings(report.neverReached()));
-        json.add("rejectionsNeverGiven", Json.strings(report.rejectionsNeverGiven()));
+record ExploreJson(
+        String command,
+        String verdict,
+        String because,
+        String subject,
+        List<String> notes,
+        List<PresetJson> presets,
+        List<String> left,
+        List<String> neverReached,
+        List<String> rejectionsNeverGiven,
+        Map<String, Long> coverageCounts,
+        @Nullable CexJson divergence,
+        @Nullable String file,
+        Timing timing) {
+    static ExploreJson of(ExploreReport report) {
         Map<String, Long> reached = new TreeMap<>(report.coverageCounts());
         reached.values().removeIf(n -> n == 0);
-        json.add("coverageCounts", Json.of(reached));
         Counterexample cex = report.found();
-        json.add("divergence", cex == null ? JsonNull.INSTANCE : CexJson.of(cex));
-        json.add("file", Json.orNull(report.file()));
-        json.add("timing", timing(report.rows()));
-        return json;
+        return new ExploreJson(
+                "explore",
+                report.verdict().name().toLowerCase(Locale.ROOT),
+                report.sentence(),
+                report.subject(),
+                report.notes(),
+                report.rows().stream().map(PresetJson::of).toList(),
+                report.left(),
+                report.neverReached(),
+                report.rejectionsNeverGiven(),
+                reached,
+                cex == null ? null : CexJson.of(cex),
+                report.file(),
+                Timing.of(report.rows()));
     }
 
-    private static JsonObject preset(ExplorationResult row) {
-        SearchResult outcome = row.outcome();
-        JsonObject json = new JsonObject();
-        json.addProperty("name", row.question().preset().name());
-        json.addProperty("exhausted", row.isExhausted());
-        json.addProperty("states", outcome.distinct());
-        json.addProperty("transitions", outcome.transitions());
-        json.addProperty("depth", row.depth());
-        json.add("levels", Json.of(outcome.levels()));
-        json.addProperty("stuck", row.stuck());
-        json.addProperty("otherDisagreements", row.unwanted());
-        json.addProperty("collisionOdds", outcome.collisionOdds());
-        json.add("limit", Json.orNull(outcome.reason()));
-        json.add("taken", Json.of(row.taken()));
-        json.add("neverReached", never(row));
-        json.add("actions", Json.of(outcome.actions()));
-        return json;
-    }
-
-    private static JsonObject never(ExplorationResult row) {
-        JsonObject json = new JsonObject();
-        json.add("operations", Json.strings(row.operationsNeverTaken()));
-        json.add("arguments", Json.strings(row.argumentsNeverTaken()));
-        json.add("preconditions", Json.strings(row.preconditionsNeverMet()));
-        json.add("races", Json.strings(row.racesNeverReached()));
-        json.add("rejections", Json.strings(row.rejectionsNeverGiven()));
-        return json;
-    }
-
-    private static JsonObject timing(List<ExplorationResult> rows) {
-        JsonObject presets = new JsonObject();
-        for (ExplorationResult row : rows) {
-            JsonObject json = new JsonObject();
-            json.addProperty("seconds", Json.seconds(row.nanos()));
-            json.addProperty(
-                    "statesPerSecond", ExploreReport.perSecond(row.outcome().distinct(), row));
-            json.addProperty(
-                    "transitionsPerSecond",
-                    ExploreReport.perSecond(row.outcome().transitions(), row));
-            json.addProperty("bytes", row.bytes());
-            presets.add(row.question().preset().name(), json);
+    record PresetJson(
+            String name,
+            boolean exhausted,
+            long states,
+            long transitions,
+            int depth,
+            List<Long> levels,
+            long stuck,
+            long otherDisagreements,
+            double collisionOdds,
+            @Nullable String limit,
+            Map<String, Long> taken,
+            NeverReached neverReached,
+            List<? extends Record> actions) {
+        static PresetJson of(ExplorationResult row) {
+            SearchResult outcome = row.outcome();
+            return new PresetJson(
+                    row.question().preset().name(),
+                    row.isExhausted(),
+                    outcome.distinct(),
+                    outcome.transitions(),
+                    row.depth(),
+                    outcome.levels(),
+                    row.stuck(),
+                    row.unwanted(),
+                    outcome.collisionOdds(),
+                    outcome.reason(),
+                    row.taken(),
+                    NeverReached.of(row),
+                    outcome.actions());
         }
-        JsonObject json = new JsonObject();
-        json.addProperty(
-                "seconds",
-                Json.seconds(rows.stream().mapToLong(ExplorationResult::nanos).sum()));
-        json.add("presets", presets);
-        return json;
+    }
+
+    record NeverReached(
+            List<String> operations,
+            List<String> arguments,
+            List<String> preconditions,
+            List<String> races,
+            List<String> rejections) {
+        static NeverReached of(ExplorationResult row) {
+            return new NeverReached(
+                    row.operationsNeverTaken(),
+                    row.argumentsNeverTaken(),
+                    row.preconditionsNeverMet(),
+                    row.racesNeverReached(),
+                    row.rejectionsNeverGiven());
+        }
+    }
+
+    record Timing(double seconds, Map<String, PresetTiming> presets) {
+        static Timing of(List<ExplorationResult> rows) {
+            Map<String, PresetTiming> presets = new LinkedHashMap<>();
+            rows.forEach(row -> presets.put(row.question().preset().name(), PresetTiming.of(row)));
+            long nanos = rows.stream().mapToLong(ExplorationResult::nanos).sum();
+            return new Timing(Json.seconds(nanos), presets);
+        }
+    }
+
+    record PresetTiming(double seconds, long statesPerSecond, long transitionsPerSecond, long bytes) {
+        static PresetTiming of(ExplorationResult row) {
+            return new PresetTiming(
+                    Json.seconds(row.nanos()),
+                    ExploreReport.perSecond(row.outcome().distinct(), row),
+                    ExploreReport.perSecond(row.outcome().transitions(), row),
+                    row.bytes());
+        }
     }
 }

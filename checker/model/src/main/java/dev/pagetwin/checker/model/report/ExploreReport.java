@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -81,7 +80,7 @@ public record ExploreReport(
     }
 
     /** The JSON report. */
-    public JsonObject json() {
+    public Record json() {
         return ExploreJson.of(this);
     }
 

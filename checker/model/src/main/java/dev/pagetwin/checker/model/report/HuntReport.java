@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
@@ -12,8 +10,11 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.search.Hunt;
 import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results of a random search for seeded bugs.
@@ -85,41 +86,48 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     }
 
     /** The report as JSON. */
-    public JsonObject json() {
-        JsonObject seconds = new JsonObject();
-        rows.forEach(row -> seconds.addProperty(row.caught().bug().id(), Json.seconds(row.nanos())));
-        JsonObject timing = new JsonObject();
-        timing.addProperty(
-                "seconds", Json.seconds(rows.stream().mapToLong(Row::nanos).sum()));
-        timing.add("bugs", seconds);
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "hunt");
-        json.addProperty("verdict", all() ? "pass" : "inconclusive");
-        json.addProperty("seed", seed);
-        json.add("left", Json.strings(left));
-        json.add("bugs", Json.array(rows, HuntReport::json));
-        json.add("timing", timing);
-        return json;
+    public Record json() {
+        Map<String, Double> seconds = new LinkedHashMap<>();
+        rows.forEach(row -> seconds.put(row.caught().bug().id(), Json.seconds(row.nanos())));
+        return new Document(
+                "hunt",
+                all() ? "pass" : "inconclusive",
+                seed,
+                left,
+                rows.stream().map(BugJson::of).toList(),
+                new Timing(Json.seconds(rows.stream().mapToLong(Row::nanos).sum()), seconds));
     }
 
-    private static JsonObject json(Row row) {
-        SeededBug bug = row.caught().bug();
-        Counterexample cex = row.caught().counterexample();
-        JsonObject json = new JsonObject();
-        json.addProperty("bug", bug.id());
-        json.addProperty("breaks", bug.property());
-        json.addProperty("preset", bug.preset());
-        json.addProperty("found", cex != null);
-        json.addProperty("steps", row.caught().steps());
-        json.addProperty("shortest", bug.shortest());
-        json.addProperty("file", row.file());
-        if (cex == null) {
-            json.add("counterexample", JsonNull.INSTANCE);
-        } else {
-            json.addProperty("before", before(cex));
-            json.addProperty("after", cex.steps().size());
-            json.add("counterexample", CexJson.of(cex));
+    private record Document(
+            String command, String verdict, long seed, List<String> left, List<BugJson> bugs, Timing timing) {}
+
+    private record Timing(double seconds, Map<String, Double> bugs) {}
+
+    private record BugJson(
+            String bug,
+            String breaks,
+            String preset,
+            boolean found,
+            long steps,
+            int shortest,
+            String file,
+            @Json.OmitNull @Nullable Integer before,
+            @Json.OmitNull @Nullable Integer after,
+            @Nullable CexJson counterexample) {
+        static BugJson of(Row row) {
+            SeededBug bug = row.caught().bug();
+            Counterexample cex = row.caught().counterexample();
+            return new BugJson(
+                    bug.id(),
+                    bug.property(),
+                    bug.preset(),
+                    cex != null,
+                    row.caught().steps(),
+                    bug.shortest(),
+                    row.file(),
+                    cex == null ? null : HuntReport.before(cex),
+                    cex == null ? null : cex.steps().size(),
+                    cex == null ? null : CexJson.of(cex));
         }
-        return json;
     }
 }

@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
+import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
@@ -15,7 +13,9 @@ import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -25,79 +25,82 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
 
+    private record Trace(@SerializedName("#meta") TraceMeta meta, List<String> vars, List<TraceState> states) {}
+
+    private record TraceMeta(
+            String format,
+            @SerializedName("format-description") String formatDescription,
+            String source,
+            String status,
+            String description) {}
+
+    private record TraceState(@SerializedName("#meta") StateMeta meta, String action, Object spec, Object impl) {}
+
+    private record StateMeta(
+            int index, @Json.Inline @Nullable StepMeta step) {}
+
+    private record StepMeta(String action, Map<String, String> arguments, String result) {}
+
+    private record Variant(String tag, Object value) {}
+
     private Itf() {}
 
     /** Renders the trace. */
-    public static JsonObject of(Counterexample cex, RecordedRun recording) {
-        JsonObject meta = new JsonObject();
-        meta.addProperty("format", "ITF");
-        meta.addProperty("format-description", FORMAT);
-        meta.addProperty("source", cex.id() + ".cex");
-        meta.addProperty("status", recording.divergence() == null ? "ok" : "violation");
-        meta.addProperty("description", cex.title());
-        JsonObject json = new JsonObject();
-        json.add("#meta", meta);
-        json.add("vars", Json.strings(List.of("action", "spec", "impl")));
-        json.add("states", Json.array(recording.frames(), frame -> state(frame, cex)));
-        return json;
+    public static Record of(Counterexample cex, RecordedRun recording) {
+        String status = recording.divergence() == null ? "ok" : "violation";
+        return new Trace(
+                new TraceMeta("ITF", FORMAT, cex.id() + ".cex", status, cex.title()),
+                List.of("action", "spec", "impl"),
+                recording.frames().stream().map(frame -> state(frame, cex)).toList());
     }
 
-    private static JsonObject state(RecordedRun.Frame frame, Counterexample cex) {
-        JsonObject meta = new JsonObject();
-        meta.addProperty("index", frame.step());
-        Counterexample.Step step = frame.step() == 0 ? null : cex.steps().get(frame.step() - 1);
-        if (step != null) {
-            meta.addProperty("action", Ops.kindOf(step.op()).name());
-            meta.add("arguments", arguments(step.op()));
-            meta.addProperty("result", step.result().text());
+    private static TraceState state(RecordedRun.Frame frame, Counterexample cex) {
+        String action = "boot";
+        StepMeta meta = null;
+        if (frame.step() > 0) {
+            Counterexample.Step step = cex.steps().get(frame.step() - 1);
+            String result = step.result().text();
+            action = OpText.of(step.op()) + " = " + result;
+            meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);
         }
-        JsonObject json = new JsonObject();
-        json.add("#meta", meta);
-        json.addProperty(
-                "action",
-                step == null
-                        ? "boot"
-                        : OpText.of(step.op()) + " = " + step.result().text());
-        json.add("spec", value(frame.spec()));
-        json.add("impl", value(frame.impl()));
-        return json;
+        return new TraceState(new StateMeta(frame.step(), meta), action, value(frame.spec()), value(frame.impl()));
     }
 
-    private static JsonObject arguments(Op op) {
-        JsonObject json = new JsonObject();
+    private static Map<String, String> arguments(Op op) {
+        Map<String, String> arguments = new LinkedHashMap<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-            json.addProperty(arg.name(), OpText.value(arg, arg.of(op)));
+            arguments.put(arg.name(), OpText.value(arg, arg.of(op)));
         }
-        return json;
+        return arguments;
     }
 
     /** A value of the specification in ITF's types. A member of a sealed interface becomes a variant. */
-    private static JsonElement value(@Nullable Object value) {
+    private static Object value(@Nullable Object value) {
         if (value == null) {
-            return Json.object("tag", "None", "value", Json.object("#tup", List.of()));
+            return new Variant("None", Map.of("#tup", List.of()));
         }
         if (value instanceof Boolean flag) {
-            return new JsonPrimitive(flag);
+            return flag;
         }
         if (value instanceof Integer number) {
-            return Json.object("#bigint", number.toString());
+            return Map.of("#bigint", number.toString());
         }
         if (value instanceof IdMap<?, ?> map) {
             List<List<Object>> pairs = new ArrayList<>();
             map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), value(entry))));
-            return Json.object("#map", pairs);
+            return Map.of("#map", pairs);
         }
         if (value instanceof Collection<?> all) {
-            return Json.array(all, Itf::value);
+            return all.stream().map(Itf::value).toList();
         }
         if (!(value instanceof Record record) || value instanceof Id) {
-            return new JsonPrimitive(ValueText.text(value));
+            return ValueText.text(value);
         }
-        JsonObject fields = new JsonObject();
-        Records.components(record).forEach(one -> fields.add(one.getName(), value(Records.get(record, one))));
+        Map<String, Object> fields = new LinkedHashMap<>();
+        Records.components(record).forEach(one -> fields.put(one.getName(), value(Records.get(record, one))));
         Class<?> outer = record.getClass().getEnclosingClass();
         return outer != null && outer.isSealed()
-                ? Json.object("tag", OpKind.kebab(record.getClass().getSimpleName()), "value", fields)
+                ? new Variant(OpKind.kebab(record.getClass().getSimpleName()), fields)
                 : fields;
     }
 }

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
@@ -19,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The comparison of tag storage allocation policies. */
 public record PoliciesReport(PolicyComparison comparison) {
@@ -134,50 +132,84 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     /** The report as JSON. */
-    public JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "review");
-        json.addProperty("review", BlockReservation.NAME);
-        json.addProperty("verdict", verdict().name().toLowerCase(Locale.ROOT));
-        json.addProperty("seed", comparison.seed());
-        JsonObject size = new JsonObject();
-        size.addProperty("pages", comparison.size().pages());
-        size.addProperty("tagPages", comparison.size().tagPages());
-        size.addProperty("ratio", comparison.size().ratio());
-        size.addProperty("block", comparison.size().block());
-        size.addProperty("programs", Size.PROGRAMS);
-        size.addProperty("ticks", comparison.size().ticks());
-        json.add("size", size);
-        json.addProperty("model", model());
-        json.addProperty("steps", comparison.steps());
-        json.add("rows", Json.array(comparison.rows(), PoliciesReport::json));
-        return json;
+    public Record json() {
+        return new Document(
+                "review",
+                BlockReservation.NAME,
+                verdict().name().toLowerCase(Locale.ROOT),
+                comparison.seed(),
+                SizeJson.of(comparison.size()),
+                model(),
+                comparison.steps(),
+                comparison.rows().stream().map(RowJson::of).toList());
     }
 
-    private static JsonObject json(PolicyMeasurement row) {
-        JsonObject json = new JsonObject();
-        json.addProperty("workload", row.workload().text());
-        json.addProperty("policy", row.policy());
-        json.addProperty("how", row.how());
-        json.addProperty("steps", row.steps());
-        json.addProperty("answer", row.holds() ? "PASS" : "FAIL");
-        json.add("divergence", row.holds() ? JsonNull.INSTANCE : new JsonPrimitive(wrong(row)));
-        if (row.holds()) {
-            json.addProperty("idle", rounded(row.idle()));
-            json.addProperty("kept", rounded(row.kept()));
-            json.addProperty("data", rounded(row.data()));
-            json.addProperty("moved", row.moved());
-            json.addProperty("tagged", row.tagged());
-            json.addProperty("askedTagged", row.askedTagged());
-            json.addProperty("refusedTagged", row.refusedTagged());
-            json.addProperty("askedData", row.askedData());
-            json.addProperty("refusedData", row.refusedData());
-            json.addProperty("looked", row.looked());
-            json.addProperty("tries", row.tries());
-            json.addProperty("waits", row.waits());
-            json.addProperty("signals", row.signals());
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            long seed,
+            SizeJson size,
+            String model,
+            long steps,
+            List<RowJson> rows) {}
+
+    private record SizeJson(int pages, int tagPages, int ratio, int block, int programs, int ticks) {
+        static SizeJson of(Size size) {
+            return new SizeJson(size.pages(), size.tagPages(), size.ratio(), size.block(), Size.PROGRAMS, size.ticks());
         }
-        return json;
+    }
+
+    private record RowJson(
+            String workload,
+            String policy,
+            String how,
+            long steps,
+            String answer,
+            @Nullable String divergence,
+            @Json.Inline @Nullable MetricsJson metrics) {
+        static RowJson of(PolicyMeasurement row) {
+            return new RowJson(
+                    row.workload().text(),
+                    row.policy(),
+                    row.how(),
+                    row.steps(),
+                    row.holds() ? "PASS" : "FAIL",
+                    row.holds() ? null : wrong(row),
+                    row.holds() ? MetricsJson.of(row) : null);
+        }
+    }
+
+    private record MetricsJson(
+            double idle,
+            double kept,
+            double data,
+            long moved,
+            long tagged,
+            long askedTagged,
+            long refusedTagged,
+            long askedData,
+            long refusedData,
+            long looked,
+            long tries,
+            long waits,
+            long signals) {
+        static MetricsJson of(PolicyMeasurement row) {
+            return new MetricsJson(
+                    rounded(row.idle()),
+                    rounded(row.kept()),
+                    rounded(row.data()),
+                    row.moved(),
+                    row.tagged(),
+                    row.askedTagged(),
+                    row.refusedTagged(),
+                    row.askedData(),
+                    row.refusedData(),
+                    row.looked(),
+                    row.tries(),
+                    row.waits(),
+                    row.signals());
+        }
     }
 
     private static double rounded(double share) {

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonNull;
-import com.google.gson.JsonObject;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
@@ -15,6 +13,7 @@ import dev.pagetwin.checker.model.review.Review;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The results of reviewing a patch series.
@@ -146,36 +145,48 @@ public record ReviewReport(
     }
 
     /** The report as JSON. */
-    public JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "review");
-        json.addProperty("review", review.name());
-        json.addProperty("verdict", verdict().name().toLowerCase(Locale.ROOT));
-        json.addProperty("interrupted", interrupted);
-        json.add("questions", Json.array(review.concerns(), this::json));
-        List<Answer> proposed = proposals.stream().flatMap(List::stream).toList();
-        json.add("proposals", Json.array(proposed, ReviewReport::json));
-        List<Answer> all = others.stream().flatMap(List::stream).toList();
-        json.add("others", Json.array(all, ReviewReport::json));
-        return json;
+    public Record json() {
+        return new Document(
+                "review",
+                review.name(),
+                verdict().name().toLowerCase(Locale.ROOT),
+                interrupted,
+                review.concerns().stream().map(this::json).toList(),
+                proposals.stream().flatMap(List::stream).map(AnswerJson::of).toList(),
+                others.stream().flatMap(List::stream).map(AnswerJson::of).toList());
     }
 
-    private JsonObject json(Concern concern) {
-        JsonObject json = json(series.get(review.concerns().indexOf(concern)));
-        json.addProperty("question", concern.question());
-        json.addProperty("property", concern.property());
-        return json;
+    private record Document(
+            String command,
+            String review,
+            String verdict,
+            boolean interrupted,
+            List<QuestionJson> questions,
+            List<AnswerJson> proposals,
+            List<AnswerJson> others) {}
+
+    private QuestionJson json(Concern concern) {
+        Answer answer = series.get(review.concerns().indexOf(concern));
+        return new QuestionJson(AnswerJson.of(answer), concern.question(), concern.property());
     }
+
+    private record QuestionJson(@Json.Inline AnswerJson answer, String question, String property) {}
 
     /** One answer, with its design, preset and counterexample. */
-    public static JsonObject json(Answer answer) {
-        JsonObject json = new JsonObject();
-        json.addProperty("design", answer.design().name());
-        json.addProperty("preset", answer.preset().name());
-        json.addProperty("looked", answer.looked());
-        json.addProperty("answer", word(answer));
-        Counterexample cex = answer.counterexample();
-        json.add("counterexample", cex == null ? JsonNull.INSTANCE : CexJson.of(cex));
-        return json;
+    public record AnswerJson(
+            String design,
+            String preset,
+            long looked,
+            String answer,
+            @Nullable CexJson counterexample) {
+        public static AnswerJson of(Answer answer) {
+            Counterexample cex = answer.counterexample();
+            return new AnswerJson(
+                    answer.design().name(),
+                    answer.preset().name(),
+                    answer.looked(),
+                    word(answer),
+                    cex == null ? null : CexJson.of(cex));
+        }
     }
 }

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
@@ -12,9 +10,12 @@ import dev.pagetwin.checker.model.review.BlockReservation.Question;
 import dev.pagetwin.checker.model.review.BlockReservation.Reserved;
 import dev.pagetwin.checker.model.review.BlockReservation.Row;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The review of tag storage block reservation: blocks needed against blocks reserved. */
 public record TagStorageReport(List<Question> questions, List<Row> grid) {
@@ -122,53 +123,70 @@ public record TagStorageReport(List<Question> questions, List<Row> grid) {
     }
 
     /** The report as JSON. */
-    public JsonObject json() {
-        JsonObject json = new JsonObject();
-        json.addProperty("command", "review");
-        json.addProperty("review", BlockReservation.NAME);
-        json.addProperty("verdict", verdict().name().toLowerCase(Locale.ROOT));
-        json.add("questions", Json.array(questions, TagStorageReport::json));
-        json.add("grid", Json.array(grid, TagStorageReport::json));
-        return json;
+    public Record json() {
+        return new Document(
+                "review",
+                BlockReservation.NAME,
+                verdict().name().toLowerCase(Locale.ROOT),
+                questions.stream().map(QuestionJson::of).toList(),
+                grid.stream().map(RowJson::of).toList());
     }
 
-    private static JsonObject json(Question question) {
-        JsonObject json = new JsonObject();
-        json.addProperty("question", question.question());
-        place(json, question.start(), question.block(), question.order());
-        json.addProperty("first", question.first());
-        json.addProperty("needed", question.needed());
-        for (Formula way : BlockReservation.FORMULAS) {
-            JsonObject of = json(question.reserved(way), question.block());
-            of.addProperty("beyond", question.beyond(way));
-            json.add(way.name(), of);
+    private record Document(
+            String command, String review, String verdict, List<QuestionJson> questions, List<RowJson> grid) {}
+
+    private record QuestionJson(
+            String question,
+            int start,
+            int block,
+            int order,
+            int first,
+            int needed,
+            @Json.Inline Map<String, ReservedJson> formulas) {
+        static QuestionJson of(Question question) {
+            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
+            for (Formula formula : BlockReservation.FORMULAS) {
+                formulas.put(
+                        formula.name(),
+                        ReservedJson.of(question.reserved(formula), question.block(), question.beyond(formula)));
+            }
+            return new QuestionJson(
+                    question.question(),
+                    question.start(),
+                    question.block(),
+                    question.order(),
+                    question.first(),
+                    question.needed(),
+                    formulas);
         }
-        return json;
     }
 
-    private static JsonObject json(Row row) {
-        JsonObject json = new JsonObject();
-        place(json, row.start(), row.block(), row.order());
-        json.add("tagPages", Json.array(row.tagPages(), JsonPrimitive::new));
-        json.addProperty("needed", row.needed());
-        for (int i = 0; i < row.reserved().size(); i++) {
-            json.add(
-                    BlockReservation.FORMULAS.get(i).name(), json(row.reserved().get(i), 1));
+    private record RowJson(
+            int start,
+            int block,
+            int order,
+            List<Integer> tagPages,
+            int needed,
+            @Json.Inline Map<String, ReservedJson> formulas) {
+        static RowJson of(Row row) {
+            Map<String, ReservedJson> formulas = new LinkedHashMap<>();
+            for (int i = 0; i < row.reserved().size(); i++) {
+                formulas.put(
+                        BlockReservation.FORMULAS.get(i).name(),
+                        ReservedJson.of(row.reserved().get(i), 1, null));
+            }
+            return new RowJson(row.start(), row.block(), row.order(), row.tagPages(), row.needed(), formulas);
         }
-        return json;
     }
 
-    private static void place(JsonObject json, int start, int block, int order) {
-        json.addProperty("start", start);
-        json.addProperty("block", block);
-        json.addProperty("order", order);
-    }
-
-    private static JsonObject json(Reserved reserved, int each) {
-        JsonObject json = new JsonObject();
-        json.addProperty("reserved", reserved.blocks() * each);
-        json.addProperty("missing", reserved.missing() * each);
-        json.addProperty("surplus", reserved.surplus() * each);
-        return json;
+    private record ReservedJson(
+            int reserved,
+            int missing,
+            int surplus,
+            @Json.OmitNull @Nullable Integer beyond) {
+        static ReservedJson of(Reserved reserved, int scale, @Nullable Integer beyond) {
+            return new ReservedJson(
+                    reserved.blocks() * scale, reserved.missing() * scale, reserved.surplus() * scale, beyond);
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.search.Coverage;
 import dev.pagetwin.checker.model.search.PresetRow;
@@ -75,6 +76,6 @@ class CheckReportTest {
         Replayed replayed = new Replayed(2, 1, List.of("a.cex: wrong"), Map.of("a-bug", true), false, Map.of());
         CheckReport report = report(everything(), replayed);
         assertThat(report.sentence()).isEqualTo("FAIL: 1 counterexample does not reproduce");
-        assertThat(CheckJson.of(report).toString()).contains("a.cex: wrong");
+        assertThat(Json.of(CheckJson.of(report)).toString()).contains("a.cex: wrong");
     }
 }

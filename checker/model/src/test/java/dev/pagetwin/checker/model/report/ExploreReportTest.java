@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.engine.Options;
 import dev.pagetwin.checker.model.search.pair.Exploration;
@@ -64,7 +65,11 @@ class ExploreReportTest {
                 .doesNotContain("exit last-mm", "swapon swap-not-off");
         assertThat(String.join("\n", report.lines()))
                 .contains("arguments never taken  tiny-unmap: reclaim.writeback tagalloc=fails");
-        JsonObject preset = report.json().getAsJsonArray("presets").get(0).getAsJsonObject();
+        JsonObject preset = Json.of(report.json())
+                .getAsJsonObject()
+                .getAsJsonArray("presets")
+                .get(0)
+                .getAsJsonObject();
         JsonObject never = preset.getAsJsonObject("neverReached");
         assertThat(never.getAsJsonArray("operations")).isEmpty();
         assertThat(never.getAsJsonArray("arguments")).hasToString("[\"reclaim.writeback tagalloc=fails\"]");

@@ -4,7 +4,6 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonDeserializationContext;
 import com.google.gson.JsonDeserializer;
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonSerializationContext;
 import com.google.gson.JsonSerializer;
@@ -53,9 +52,7 @@ final class Codec {
     private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
         @Override
         public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
-            JsonObject json = new JsonObject();
-            json.add(job.getClass().getName(), context.serialize(job));
-            return json;
+            return context.serialize(Map.of(job.getClass().getName(), context.serialize(job)), Map.class);
         }
 
         @Override

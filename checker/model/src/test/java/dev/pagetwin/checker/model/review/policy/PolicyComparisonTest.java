@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.model.report.PoliciesReport;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -85,7 +86,10 @@ class PolicyComparisonTest {
         PoliciesReport report =
                 new PoliciesReport(PolicyComparison.of(size, seed, (what, done, all) -> {}, Stop.NEVER));
         List<String> lines = new ArrayList<>(report.lines(Colours.PLAIN));
-        lines.add(report.json().toString().replace("\"seed\":" + seed, "").replace("Seed " + seed, ""));
+        lines.add(Json.of(report.json())
+                .toString()
+                .replace("\"seed\":" + seed, "")
+                .replace("Seed " + seed, ""));
         return String.join("\n", lines).replace("Seed " + seed, "");
     }
 
