@@ -36,6 +36,7 @@
     <axe.version>4.11.0</axe.version>
     <checkerframework.version>4.4.0</checkerframework.version>
     <commons-compress.version>1.28.0</commons-compress.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <eclipse-collections.version>13.0.0</eclipse-collections.version>
     <!-- The compiler has no newer one, and all three must be of one version. -->
     <endive.version>1.0.0</endive.version>
@@ -46,6 +47,7 @@
     <jqwik.version>1.9.3</jqwik.version>
     <jsoup.version>1.24.1</jsoup.version>
     <junit.version>5.14.5</junit.version>
+    <mime4j.version>0.8.15</mime4j.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <pitest.version>1.30.0</pitest.version>
@@ -159,6 +161,17 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-compress</artifactId>
         <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.james</groupId>
+        <artifactId>apache-mime4j-core</artifactId>
+        <version>${mime4j.version}</version>
+      </dependency>
+      <dependency>
+        <!-- commons-compress, mime4j and Spark ask for different versions. This is the newest of them. -->
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.openjdk.jmh</groupId>

@@ -88,6 +88,14 @@
                     </excludes>
                   </filter>
                   <filter>
+                    <!-- Our LICENSE and THIRD-PARTY.txt cover these. -->
+                    <artifact>org.apache.james:*</artifact>
+                    <excludes>
+                      <exclude>META-INF/LICENSE</exclude>
+                      <exclude>META-INF/DEPENDENCIES</exclude>
+                    </excludes>
+                  </filter>
+                  <filter>
                     <!-- The same licence text as our META-INF/LICENSE. -->
                     <artifact>*:commons-*</artifact>
                     <excludes>

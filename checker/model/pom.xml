@@ -31,6 +31,10 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.james</groupId>
+      <artifactId>apache-mime4j-core</artifactId>
+    </dependency>
+    <dependency>
       <!-- Instruments a design, so that an endless loop is reported. -->
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm</artifactId>

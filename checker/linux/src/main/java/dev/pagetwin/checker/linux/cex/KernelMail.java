@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.linux.cex;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
-import dev.pagetwin.checker.model.cex.Mail;
+import dev.pagetwin.checker.model.cex.MimeDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,7 @@ public final class KernelMail {
         if (KernelCex.recognizes(plain)) {
             return KernelCex.parse(name, plain);
         }
-        for (String text : Mail.decodings(bytes)) {
+        for (String text : decode(name, bytes)) {
             List<String> rows =
                     text.replace('\u00a0', ' ').replace("\ufeff", "").lines().toList();
             for (int i = 0; i < rows.size(); i++) {
@@ -42,6 +43,14 @@ public final class KernelMail {
             }
         }
         return null;
+    }
+
+    private static List<String> decode(String name, byte[] bytes) {
+        try {
+            return MimeDecoder.decode(name, bytes);
+        } catch (CexException e) {
+            throw new BadInput(String.valueOf(e.getMessage()));
+        }
     }
 
     private static KernelCex unquote(String name, List<String> rows, int first, String quote) {

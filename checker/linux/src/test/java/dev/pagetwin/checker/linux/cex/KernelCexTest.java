@@ -97,11 +97,11 @@ class KernelCexTest {
         assertThat(List.of(
                         quoted,
                         quoted.replace("\n", "\r\n"),
-                        quoted.replace("=", "=3D=\n"),
+                        "Content-Transfer-Encoding: quoted-printable\n\n" + quoted.replace("=", "=3D=\n"),
                         quoted.replace(" race", "\n> > race"),
                         quoted.replace("tag=3\n", "tag=3\n\nWhy 3?\n\n"),
                         "Hello,\n" + CEX.print() + "-- \nsignature",
-                        "Attached.\n\n"
+                        "Content-Transfer-Encoding: base64\n\n"
                                 + Base64.getMimeEncoder()
                                         .encodeToString(CEX.print().getBytes(StandardCharsets.UTF_8))))
                 .allSatisfy(mail -> assertThat(find(mail)).isEqualTo(CEX));

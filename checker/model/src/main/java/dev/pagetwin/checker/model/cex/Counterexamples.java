@@ -81,7 +81,11 @@ public final class Counterexamples {
         }
         // For a plain file report the original error; for an email, the error in the embedded file.
         boolean bare = lines.isBare();
-        for (Lines found : Mail.find(file, bytes)) {
+        for (String text : MimeDecoder.decode(file, bytes)) {
+            Lines found = Unquoter.find(file, text);
+            if (found == null) {
+                continue;
+            }
             try {
                 return Parser.parse(found);
             } catch (CexException e) {

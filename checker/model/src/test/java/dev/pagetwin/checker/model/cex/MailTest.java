@@ -3,6 +3,7 @@ package dev.pagetwin.checker.model.cex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -98,5 +99,61 @@ class MailTest {
         assertThatExceptionOfType(CexException.class)
                 .isThrownBy(() -> Counterexamples.parse("mail", mail))
                 .withMessage("mail:26:7: found 'reclaim.umap', expected an operation: reclaim.unmap?");
+    }
+
+    private static String base64Part(String label, Charset charset) {
+        return "Content-Type: text/plain; charset=" + label + "\nContent-Transfer-Encoding: base64\n\n"
+                + Base64.getMimeEncoder().encodeToString(Samples.TEXT.getBytes(charset)) + "\n";
+    }
+
+    private static String nested(int depth, String body) {
+        String part = body;
+        for (int i = 0; i < depth; i++) {
+            part = "Content-Type: multipart/mixed; boundary=%1$s\n\n--%1$s\n%2$s\n--%1$s--\n".formatted(i + "x", part);
+        }
+        return part;
+    }
+
+    @Test
+    void searchesEveryMailOfAnMbox() throws CexException {
+        assertSame(HEAD + nested(1, "\nAny example?") + "\n" + HEAD + base64Part("utf-8", StandardCharsets.UTF_8) + "\n"
+                + HEAD + "\nThanks\n");
+    }
+
+    @Test
+    void decodesNestedAndForwardedParts() throws CexException {
+        assertSame(HEAD + nested(3, "Content-Type: message/rfc822\n\n" + base64Part("utf-8", StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    void usesTheDeclaredCharsetOrElseUtf8() throws CexException {
+        assertSame(HEAD + base64Part("utf-16", StandardCharsets.UTF_16));
+        assertSame(HEAD + base64Part("gb18030", Charset.forName("GB18030")));
+        assertSame(HEAD + base64Part("unknown?", StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void rejectsDeepNesting() {
+        for (String body : List.of(nested(500, "\n"), "Content-Type: message/rfc822\n\n".repeat(2000))) {
+            assertThatExceptionOfType(CexException.class)
+                    .isThrownBy(() -> Counterexamples.parse("mail", HEAD + body))
+                    .withMessage("mail:1:1: found deeply nested MIME parts, expected at most 32 levels");
+        }
+    }
+
+    @Test
+    void reportsMalformedMimeInOneLine() {
+        String multipart = "Content-Type: multipart/mixed";
+        for (String body : List.of(
+                multipart + "\n\n--x\n",
+                multipart + "; boundary=\"\"\n\n--\n",
+                multipart + "; boundary=x\n\n--x\nContent-",
+                multipart + "; boundary=" + "x".repeat(9000) + "\n\n--x",
+                "Content-Transfer-Encoding: base64\n\n=?A=",
+                "Content-Transfer-Encoding: quoted-printable\n\n=Z=\r=")) {
+            assertThatExceptionOfType(CexException.class)
+                    .isThrownBy(() -> Counterexamples.parse("mail", HEAD + body))
+                    .withMessageMatching("mail:.*found .*, expected .*");
+        }
     }
 }
