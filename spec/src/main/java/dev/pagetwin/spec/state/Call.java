@@ -9,7 +9,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * access memory meanwhile, but anything that needs {@code mmap_lock} waits. So faults of two processes can race, but
  * two faults of one process cannot.
  */
-public sealed interface Call {
+public sealed interface Call
+        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        permits Call.SwappingIn,
+                Call.Reserving,
+                Call.Protecting,
+                Call.Moving,
+                Call.Forking,
+                Call.Zapping,
+                Call.Collapsing,
+                Call.Copying,
+                Call.Poking,
+                Call.Installing {
     /** Whether {@code mmap_lock} is held for writing, so that swapoff cannot walk the address space. */
     default boolean writeLocked() {
         return false;

@@ -1,7 +1,9 @@
 package dev.pagetwin.spec.state;
 
 /** A populated index of the shmem file's page cache. */
-public sealed interface FileEntry {
+public sealed interface FileEntry
+        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        permits FileEntry.Resident, FileEntry.Swapped {
     /**
      * A resident page. The page cache holds a reference.
      *

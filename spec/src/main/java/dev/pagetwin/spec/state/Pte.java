@@ -3,7 +3,9 @@ package dev.pagetwin.spec.state;
 import dev.pagetwin.spec.id.Prot;
 
 /** A page table entry that is not none. */
-public sealed interface Pte {
+public sealed interface Pte
+        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        permits Pte.Present, Pte.Zero, Pte.Migration, Pte.Swap {
     /** A present PTE, for a normal page or the zero page. */
     interface Mapped {
         /** The access permissions; NONE is a present {@code PROT_NONE} PTE. */

@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A list that {@code pagetwin list} prints, as text and as JSON. */
-public record Catalog(List<String> lines, List<? extends Object> json) {
+record Catalog(List<String> lines, List<? extends Object> json) {
     /** {@code modelled} if the model's steps have what it needs. */
     private record Property(String name, String kind, String sentence, boolean modelled) {
         List<String> targets() {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The options that select an in-process design: built in, a Java class or compiled C. */
-public final class DesignOptions {
+final class DesignOptions {
     public static final String[] OPTIONS = {"--design", "--classpath", "--source", "--linux", "--patch"};
 
     @Option(

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** The instructions at which the statements of each source line start, numbered by {@link Trace#instruction}. */
-public final class LineTable {
+final class LineTable {
     /** Sorted rows, with the line in the upper half and the instruction in the lower. */
     private final Map<String, long[]> files;
 

@@ -13,7 +13,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Drafts the prose description of a counterexample from its steps. */
-public final class DescriptionDraft {
+final class DescriptionDraft {
     /** Maximum line width. */
     private static final int WIDTH = 96;
 

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Extends a counterexample past the divergence until user space sees an effect, such as lost data or tags. */
-public final class HarmSearch {
+final class HarmSearch {
     private static final Set<String> ROUND = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
 
     private final Counterexample cex;

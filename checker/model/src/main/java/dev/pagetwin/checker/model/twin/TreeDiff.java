@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Structural diff of two records: lists the paths of differing fields in declaration order. */
-public final class TreeDiff {
+final class TreeDiff {
     /** The label of one map entry, by the name of the map's field. */
     static final Map<String, String> ONE = Map.ofEntries(
             Map.entry("mms", "mm"),

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.search.campaign;
 
 /** Saved data cannot be used. The message is one line that says what was found and what was expected. */
-public final class FormatException extends RuntimeException {
+final class FormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public FormatException(String message) {

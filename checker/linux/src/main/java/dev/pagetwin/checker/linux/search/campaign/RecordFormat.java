@@ -16,7 +16,7 @@ import java.nio.file.Path;
  * <p>Input is untrusted. Only text that this version could have written is accepted, so the record's declaration is
  * the whole format. Anything else throws {@link FormatException}. The caller checks the values.
  */
-public final class RecordFormat {
+final class RecordFormat {
 
     private static final String CONTENT = "\",\"content\":";
     private static final String END = "}\n";

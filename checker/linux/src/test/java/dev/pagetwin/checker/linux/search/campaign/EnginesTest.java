@@ -210,7 +210,7 @@ class EnginesTest {
         assertThat(search.result()).isEqualTo(EXPECTED);
         assertThat(wire.kinds)
                 .contains("Visit$Tour", "LeakCheck", "RaceComparison", "Races$Sample")
-                .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "Replay$Batch");
+                .contains("FaultInjection$Sweep", "RandomPrograms$Batch", "SavedPrograms$Batch");
         assertThat(search.results)
                 .anyMatch(result -> !result.leads().isEmpty())
                 .anyMatch(result -> !result.schedules().isEmpty())

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Handles a fault on a PTE whose page needs tag storage ({@code do_fault_on_access}). Migrates data out of the required
  * tag blocks; if that fails, migrates the faulting page instead.
  */
-public class FaultHandler {
+class FaultHandler {
     private final PolicyTwin twin;
     private final Frames frames;
     private int moved;

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** The allocation policies proposed for reusing idle MTE tag storage as data pages, in order of discussion. */
-public final class Policies {
+final class Policies {
     /** Policy factories. Each model instance needs its own policy. */
     public static final List<Supplier<Policy>> ALL = List.of(
             FreeLists::new,

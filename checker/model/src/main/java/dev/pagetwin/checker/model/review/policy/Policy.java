@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * is ordinary CMA. As in {@code __rmqueue}, CMA is tried first when it holds more than half of the free pages, and is
  * the fallback otherwise.
  */
-public abstract class Policy {
+abstract class Policy {
     private final String name;
     private final String how;
     private @Nullable Core kernel;

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param policy chooses page frames
  */
-public record PolicyDesign(Policy policy) implements Design {
+record PolicyDesign(Policy policy) implements Design {
     @Override
     public String name() {
         return policy.name();

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs specification and implementation in lockstep, sampling tag storage usage after each step. */
-public final class PolicyTwin {
+final class PolicyTwin {
     private final Twin twin;
     private final Usage usage;
     private long steps;

@@ -7,7 +7,7 @@ import dev.pagetwin.spec.Machine;
  * Encodes specification states as bit strings. The encoding is derived once from the state's types and the bounds. Two
  * states are equal exactly if their encodings are. Not thread-safe.
  */
-public final class MachineCodec {
+final class MachineCodec {
     private final Coder coder;
 
     /** @throws IllegalArgumentException if the state has a component that cannot be encoded; the message names it */
