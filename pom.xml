@@ -82,6 +82,10 @@
 
     <!-- The JUnit tags that only a profile runs. CONTRIBUTING.md says what each needs. -->
     <excludedGroups>slow,tools,nightly,qemu,tree,browser</excludedGroups>
+    <forkCount>2</forkCount>
+    <!-- The default tests end before the optimising compiler pays. Long searches need it, with little inlining. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <test.jit.long>-XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jit.long>
   </properties>
 
   <dependencyManagement>
@@ -384,9 +388,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <!-- Most tests end before more inlining pays. Nearly all objects die young. -->
-            <argLine>-Duser.language=en -Dfile.encoding=UTF-8
-              -XX:MaxInlineSize=20 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6
+            <!-- Nearly all objects die young. -->
+            <argLine>-Duser.language=en -Dfile.encoding=UTF-8 ${test.jit}
               -XX:+UseSerialGC -Xms1g -Xmx2g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -549,6 +552,7 @@
       </activation>
       <properties>
         <excludedGroups>nightly,qemu,tree,browser</excludedGroups>
+        <test.jit>${test.jit.long}</test.jit>
       </properties>
       <build>
         <pluginManagement>
@@ -572,6 +576,7 @@
                     <compilerArgs combine.children="append">
                       <!-- No code here declares the keys of a map. -->
                       <arg>-AsuppressWarnings=keyfor</arg>
+                      <arg>-AatfCacheSize=5000</arg>
                       <!-- A busy machine must not cause a warning. -->
                       <arg>-AslowTypecheckingSeconds=3600</arg>
                     </compilerArgs>
@@ -623,6 +628,7 @@
               <detectOfflineLinks>false</detectOfflineLinks>
               <excludePackageNames>*.jmh_generated</excludePackageNames>
               <quiet>true</quiet>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
             </configuration>
             <executions>
               <execution>
@@ -652,6 +658,7 @@
       <id>nightly</id>
       <properties>
         <groups>nightly</groups>
+        <test.jit>${test.jit.long}</test.jit>
         <excludedGroups/>
       </properties>
     </profile>

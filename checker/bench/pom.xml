@@ -40,6 +40,11 @@
     </dependency>
     <dependency>
       <groupId>org.pitest</groupId>
+      <artifactId>pitest</artifactId>
+      <version>${pitest.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.pitest</groupId>
       <artifactId>pitest-entry</artifactId>
     </dependency>
   </dependencies>

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
 import dev.pagetwin.checker.cli.run.Failures;
-import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunResult;

@@ -120,6 +120,7 @@ class ArchiveIT {
     }
 
     @Test
+    @Tag("slow")
     void gitBisectFindsTheCommit() {
         assertThat(sh(0, """
                 git clone -q linux history; cd history
@@ -178,6 +179,7 @@ class ArchiveIT {
     }
 
     @Test
+    @Tag("slow")
     void checksTheUncommittedChangeAndIgnoresItsOwnOutput() {
         sh(0, "git -C linux worktree add -q ../edited base; git -C edited apply ../wrong.patch");
         String first = sh(ExitCode.FAIL, "cd edited/mm; pagetwin check --linux .." + OPTIONS);
@@ -191,11 +193,13 @@ class ArchiveIT {
     }
 
     @Test
+    @Tag("slow")
     void aGitRangeGivesCiReports() {
         assertReports("base..series", "range");
     }
 
     @Test
+    @Tag("slow")
     void anMboxWithoutMessageIdsGivesCiReports() {
         sh(0, "git -C linux format-patch --stdout base..series >plain.mbox");
         assertReports("../plain.mbox", "mbox");

@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Baselines, bisect codes and reports, which all targets share. */
+@Tag("slow")
 class BaselineTest {
     private static final String BUG = "unuse-forgets-restore";
     private static final String BROKEN = ForgetfulDesign.class.getName();

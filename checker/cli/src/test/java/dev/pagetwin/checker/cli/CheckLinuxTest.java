@@ -33,10 +33,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code check --linux} and {@code explore --linux} from the patch to the exit code, on a tree that has a bug of its own. */
+@Tag("slow")
 class CheckLinuxTest {
     private static final String HARMLESS = "count(mm);";
 

@@ -35,12 +35,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the commands do when all is well with their input. */
+@Tag("slow")
 class CommandsTest {
     private static final List<String> FAST =
             List.of("unuse-forgets-restore", "free-keeps-flag", "save-fails-on-old-tags");

@@ -126,7 +126,7 @@ class ExampleTest {
         String own = Files.readString(ROOT.resolve("pom.xml"));
         String example = Files.readString(EXAMPLE.resolve("pom.xml"));
         assertThat(example).contains("<pagetwin.version>" + one(own, "<version>") + "</");
-        for (String pinned : List.of("jqwik", "compiler-plugin", "resources-plugin", "surefire-plugin")) {
+        for (String pinned : List.of("compiler-plugin", "resources-plugin", "surefire-plugin")) {
             assertThat(example).contains("<version>" + one(own, "<" + pinned + ".version>") + "</version>");
         }
     }

@@ -19,12 +19,14 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** New knobs and deleted lines, from the patch to the exit code. */
+@Tag("slow")
 class FeatureSeriesTest {
     private static final String KNOB = "/proc/sys/vm/eager";
     private static final int MMAP = FakeVm.firstInstruction(CallType.MMAP);

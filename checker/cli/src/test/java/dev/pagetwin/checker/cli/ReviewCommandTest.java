@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code pagetwin review}; {@link ReviewLargeTest} asks the rest of the postings, and the designs beside them. */
+@Tag("slow")
 class ReviewCommandTest {
     /** Length of the shortest run for each answer that has no committed counterexample. */
     private static final Map<String, Integer> WITHHELD_STEPS = Map.of(

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.cli.run;
 
-import dev.pagetwin.checker.common.html.RunPage;
 import dev.pagetwin.checker.common.report.Colours;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.cli.run;
 
-import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Output;

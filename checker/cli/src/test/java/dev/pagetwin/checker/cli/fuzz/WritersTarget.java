@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.cli.fuzz;
 
-import dev.pagetwin.checker.common.html.RunPage;
-import dev.pagetwin.checker.common.html.Templates;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.JunitXml;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Sarif;
+import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.common.text.Wrap;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.html.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;

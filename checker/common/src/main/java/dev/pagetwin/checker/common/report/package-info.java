@@ -1,2 +1,2 @@
-/** Report formats: text, JSON, KTAP, JUnit XML and SARIF. */
+/** Report formats: text, JSON, HTML, KTAP, JUnit XML and SARIF. */
 package dev.pagetwin.checker.common.report;

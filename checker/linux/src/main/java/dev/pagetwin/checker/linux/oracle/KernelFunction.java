@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.oracle;
 import dev.pagetwin.checker.linux.vm.Code;
 
 /**
- * A function of a kernel, with its instructions numbered as by {@link Trace#instruction}.
+ * A function of a kernel, with its instructions numbered as by {@code Trace.instruction}.
  *
  * @param name without the suffix of a copy that the compiler has made
  * @param end exclusive

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.linux.report;
 
-import dev.pagetwin.checker.common.html.Templates;
+import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.cex.KernelCex;
 import dev.pagetwin.checker.linux.cex.KernelCexText;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.html.Templates;
 import dev.pagetwin.checker.common.report.RunReport;
+import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.coverage.ChangedLine;

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public interface Engine extends AutoCloseable {
     void submit(Job job);
 
-    /** Waits for the oldest job. After a stop its result may be incomplete. Throws what a {@link Runner} may. */
+    /** Waits for the oldest job. After a stop its result may be incomplete. Throws what a {@code Runner} may. */
     JobResult take();
 
     /** Gives up the other jobs, and waits until their VMs are free. */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.html;
 
-import dev.pagetwin.checker.common.html.RunPage;
-import dev.pagetwin.checker.common.html.Templates;
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.report.CexText;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.html;
 
-import dev.pagetwin.checker.common.html.RunPage;
-import dev.pagetwin.checker.common.html.RunPage.Found;
-import dev.pagetwin.checker.common.html.RunPage.Section;
+import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunPage.Found;
+import dev.pagetwin.checker.common.report.RunPage.Section;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.report.CheckJson;

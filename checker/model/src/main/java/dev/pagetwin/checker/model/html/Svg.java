@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.html;
 
-import dev.pagetwin.checker.common.html.Text;
+import dev.pagetwin.checker.common.report.Text;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Locale;

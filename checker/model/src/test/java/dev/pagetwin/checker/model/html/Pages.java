@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.html;
 
-import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;

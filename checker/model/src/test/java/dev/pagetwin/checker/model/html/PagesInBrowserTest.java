@@ -3,7 +3,7 @@ package dev.pagetwin.checker.model.html;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
-import dev.pagetwin.checker.common.html.RunPage;
+import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

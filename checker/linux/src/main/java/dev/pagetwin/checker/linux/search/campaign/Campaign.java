@@ -15,7 +15,7 @@ import java.security.CodeSource;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@link Kernels} of a search, in a form that can be sent to another machine, or name a directory.
+ * The kernels of a search, in a form that can be sent to another machine, or name a directory.
  *
  * @param base the kernel without the patch under test, or null
  */

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.common.html;
+package dev.pagetwin.checker.common.report;
 
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.common.html;
+package dev.pagetwin.checker.common.report;
 
 /** Escapes invisible characters for HTML reports. */
 public final class Text {

@@ -1,2 +1,0 @@
-/** The templates and the stylesheet that all HTML reports share. */
-package dev.pagetwin.checker.common.html;
