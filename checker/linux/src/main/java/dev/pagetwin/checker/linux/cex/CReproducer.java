@@ -150,8 +150,9 @@ public final class CReproducer {
 
     /** Whether data or tags are neither those that were stored nor 0. */
     private static boolean foreign(Difference difference) {
-        String spec = difference.spec();
-        String impl = difference.impl();
+        // Long tags may be reduced to their first differing granule; see Difference.brief.
+        String spec = difference.spec().replaceFirst(" in granule .*", "");
+        String impl = difference.impl().replaceFirst(" \\(.* granules .*", "");
         return difference.path().matches(".*(tags|data)")
                 && impl.matches("[0-9a-f]+")
                 && impl.length() == spec.length()

@@ -153,6 +153,7 @@ public final class Texts {
     /** Sanitises and truncates a divergence's text for the file format. */
     public static Divergence clean(Divergence d) {
         List<Difference> differences = d.differences().stream()
+                .map(x -> x.hidesAmongEqualTags() ? x.brief() : x)
                 .map(x -> new Difference(column(x.path(), PATH), column(x.spec(), SIDE), column(x.impl(), SIDE)))
                 .toList();
         return new Divergence(d.failure(), d.step(), differences, List.copyOf(d.broken()));

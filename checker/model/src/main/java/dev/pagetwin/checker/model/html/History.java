@@ -154,7 +154,7 @@ final class History {
         if (divergence.differences().isEmpty()) {
             return "The implementation matches the specification, but the state is invalid" + breaks + ".";
         }
-        Difference first = divergence.differences().get(0);
+        Difference first = divergence.differences().get(0).brief();
         return "For " + first.path() + ", the specification says " + first.spec() + " and the implementation "
                 + first.impl() + breaks + ".";
     }

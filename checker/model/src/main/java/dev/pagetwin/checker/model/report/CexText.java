@@ -169,7 +169,8 @@ public final class CexText {
         String breaks = divergence.broken().isEmpty() ? "" : ", and breaks " + String.join(", ", divergence.broken());
         Wrap.words("", "It " + divergence.failure().verdict() + what + divergence.step() + breaks)
                 .forEach(line -> lines.add(paint.bad(line)));
-        for (Difference d : divergence.differences()) {
+        for (Difference difference : divergence.differences()) {
+            Difference d = difference.brief();
             lines.addAll(Wrap.words("  ", d.path() + ":  spec " + d.spec() + "  |  impl " + d.impl()));
         }
         String where = Thrown.where(divergence);

@@ -8,8 +8,22 @@ package dev.pagetwin.checker.model.twin;
  * @param impl the implementation's value
  */
 public record Difference(String path, String spec, String impl) {
+    /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
+    public Difference brief() {
+        return LongTags.brief(this);
+    }
+
+    /** Whether the values are long tag strings that agree in some granules, and so may look equal. */
+    public boolean hidesAmongEqualTags() {
+        return LongTags.partlyEqual(this);
+    }
+
     /** The difference as a sentence: {@code page p0 should read tag 1, reads 0}. */
     public String words() {
+        return brief().sentence();
+    }
+
+    private String sentence() {
         int gap = path.lastIndexOf(" / ");
         String thing = gap < 0 ? "" : path.substring(0, gap).replace(" / ", ", ");
         String what = gap < 0 ? path : path.substring(gap + 3);

@@ -39,7 +39,8 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             for (int depth = shared; depth < path.size(); depth++) {
                 text.append('\n').append("  ".repeat(depth + 1)).append(path.get(depth));
             }
-            text.append(": spec ").append(difference.spec()).append(", impl ").append(difference.impl());
+            Difference brief = difference.brief();
+            text.append(": spec ").append(brief.spec()).append(", impl ").append(brief.impl());
             above = path.subList(0, path.size() - 1);
         }
         return text.toString();
@@ -64,7 +65,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
 
     /** A one-line summary. */
     public String summary() {
-        Difference first = differences.isEmpty() ? null : differences.get(0);
+        Difference first = differences.isEmpty() ? null : differences.get(0).brief();
         String where = Thrown.where(this);
         String what = first == null
                 ? ""

@@ -1,0 +1,48 @@
+package dev.pagetwin.checker.model.twin;
+import java.util.stream.IntStream;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Compares tag strings that are too long to compare by eye. */
+final class LongTags {
+    /** More than 16 granules, possibly truncated by a counterexample file. */
+    private static final Pattern TAGS = Pattern.compile("([0-9a-f]{17,})(\\.\\.\\. \\(.*\\))?");
+
+    private LongTags() {}
+
+    /** See {@link Difference#brief}. */
+    static Difference brief(Difference difference) {
+        int granules = granules(difference.spec());
+        int[] differing = differingGranules(difference);
+        if (differing.length == 0) {
+            return difference;
+        }
+        int first = differing[0];
+        boolean truncated = granules < difference.spec().length();
+        String verb = differing.length == 1 ? "differs" : "differ";
+        String count = differing.length + " of " + (truncated ? "the first " : "") + granules + " granules " + verb;
+        return new Difference(
+                difference.path(),
+                difference.spec().charAt(first) + " in granule " + first,
+                difference.impl().charAt(first) + " (" + count + ")");
+    }
+
+    /** See {@link Difference#hidesAmongEqualTags}. */
+    static boolean partlyEqual(Difference difference) {
+        int granules = granules(difference.spec());
+        return granules == difference.spec().length() && differingGranules(difference).length < granules;
+    }
+
+    private static int[] differingGranules(Difference difference) {
+        return IntStream.range(0, Math.min(granules(difference.spec()), granules(difference.impl())))
+                .filter(granule -> difference.spec().charAt(granule) != difference.impl().charAt(granule))
+                .toArray();
+    }
+
+    /** The number of granules that a value shows; 0 unless the value is a long tag string. */
+    private static int granules(String value) {
+        Matcher tags = TAGS.matcher(value);
+        return tags.matches() ? tags.end(1) : 0;
+    }
+}
