@@ -54,6 +54,7 @@
         <include>checker/bench/peers/*</include>
         <include>checker/docs/**</include>
         <include>checker/example/*.litmus</include>
+        <include>checker/example/*.steps</include>
         <include>checker/example/pom.xml</include>
         <include>checker/example/src/**</include>
         <include>counterexamples/**</include>

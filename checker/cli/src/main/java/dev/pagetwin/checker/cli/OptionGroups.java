@@ -45,8 +45,8 @@ final class OptionGroups {
     /** A mixin also brings options that its command only rejects. */
     private static void hideRejected(CommandSpec command) {
         String rejected = switch (command.name()) {
-            case "run", "review" -> "--fail-fast|--strategy|--design|--classpath|--source";
-            case "explore", "replay", "shrink", "list" -> "--fail-fast|--strategy";
+            case "review" -> "--fail-fast|--strategy|--design|--classpath|--source";
+            case "run", "explore", "replay", "shrink", "list" -> "--fail-fast|--strategy";
             default -> "";
         };
         for (OptionSpec option : List.copyOf(command.options())) {

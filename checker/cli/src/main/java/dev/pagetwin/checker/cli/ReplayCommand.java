@@ -1,8 +1,10 @@
 package dev.pagetwin.checker.cli;
+import dev.pagetwin.checker.model.twin.Compare;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.cli.run.StepFileRunner;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.DebugRequest;
@@ -23,7 +25,7 @@ import picocli.CommandLine.Parameters;
         description = "With --design, --source, --linux or --kernel, each file gives PASS, FAIL, or SKIP with a "
                 + "reason; the run is INCONCLUSIVE if all are skipped. Without a target, a file is "
                 + "REPRODUCED if it fails as recorded on its seeded bug, passes on the reference, is in "
-                + "canonical form and needs every step.",
+                + "canonical form and needs every step. A .steps file runs as in pagetwin run.",
         footer = {"", "Example:", "  pagetwin replay counterexamples"})
 final class ReplayCommand extends Command {
     @Parameters(
@@ -60,6 +62,11 @@ final class ReplayCommand extends Command {
     public Integer call() {
         target.validate(this);
         List<Path> all = CexFiles.files(files);
+        if (target.wholeKernel()) {
+            StepFileRunner.rejectOnKernel(all);
+        } else if (all.stream().anyMatch(StepFileRunner::accepts)) {
+            return runSteps(all);
+        }
         if (all.size() == 1) {
             target.checkInput(all.get(0));
         }
@@ -98,6 +105,12 @@ final class ReplayCommand extends Command {
                             err().println(line);
                             err().flush();
                         }));
+    }
+
+    private int runSteps(List<Path> inputs) {
+        reject("with model steps", "--trace", "--gdb", "--before", "--debug-info");
+        return reports.run(this, Budget.DEFAULT, 0, null, null,
+                context -> new StepFileRunner(target.design().selected(), Compare.STATE, context).run(inputs));
     }
 
     @Override

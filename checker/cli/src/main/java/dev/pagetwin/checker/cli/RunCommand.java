@@ -1,9 +1,11 @@
 package dev.pagetwin.checker.cli;
+import dev.pagetwin.checker.model.twin.Compare;
 
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.run.RandomCheck;
+import dev.pagetwin.checker.cli.run.StepFileRunner;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.DebugRequest;
@@ -24,7 +26,8 @@ import picocli.CommandLine.Parameters;
         description = "A litmus test is a file of calls (see pagetwin list calls). 'for NAME in 1,4..7' gives $NAME "
                 + "each value, fail-nth=* injects every failure, and delay=* tries every preemption point of a race. "
                 + "The result is a table of outcomes; with --patch, on both kernels. All checks apply. "
-                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments.",
+                + "A program is a C file, an arm64 binary or a selftest of the tree; quote it with its arguments. "
+                + "Without a kernel, a .steps file of model steps runs on the reference, --design or --source.",
         footer = {
             "",
             "Examples:",
@@ -69,6 +72,11 @@ final class RunCommand extends Command {
 
     @Override
     public Integer call() {
+        if (target.wholeKernel()) {
+            StepFileRunner.rejectOnKernel(files);
+        } else if (files.stream().allMatch(StepFileRunner::accepts)) {
+            return runSteps();
+        }
         UserTests read = target.tests(files, exhaustive);
         UserTests tests = trace ? read.traced() : read;
         if (!target.wholeKernel()) {
@@ -86,6 +94,13 @@ final class RunCommand extends Command {
                 out,
                 context -> target.openKernel(this, context, RandomCheck.Settings.DEFAULT, null)
                         .run(target.compile(tests, this, context), context));
+    }
+
+    private int runSteps() {
+        target.validate(this);
+        reject("with model steps", "--exhaustive", "--trace", "--threads");
+        return reports.run(this, Budget.DEFAULT, 0, null, out,
+                context -> new StepFileRunner(target.design().selected(), Compare.STATE, context).run(files));
     }
 
     @Override

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 
 /** Parses a counterexample file. Strict except for the spacing between columns. */
 final class Parser {
-    private static final List<String> SIZES = List.of(
+    static final List<String> SIZES = List.of(
             "mms",
             "vas",
             "pages",
@@ -41,7 +41,7 @@ final class Parser {
 
     private static final int MAX_OFFSETS = 1024;
 
-    private static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
+    static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim");
     private static final Claim[] LATER_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
     private static final int MAX_RATIO = 64;
 
@@ -69,7 +69,7 @@ final class Parser {
         String preset = Fields.name(words.next(), "the name of a preset");
         List<Integer> sizes = sizes(words);
         List<Region> regions = regions(words, sizes);
-        Bounds bounds = bounds(sizes, profile()).withRegions(regions);
+        Bounds bounds = bounds(sizes, profile(fields.next())).withRegions(regions);
         Compare compare = fields.choice(Compare.values(), ValueText::text);
         FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = breaks();
@@ -152,6 +152,12 @@ final class Parser {
         return Math.min(Bounds.MAX_ORDER, 31 - Integer.numberOfLeadingZeros(sizes.get(SIZES.indexOf("pages"))));
     }
 
+    /** Parses the sizes and regions of a bounds line. */
+    static Bounds bounds(Words words, Profile profile) throws CexException {
+        List<Integer> sizes = sizes(words);
+        return bounds(sizes, profile).withRegions(regions(words, sizes));
+    }
+
     private static Bounds bounds(List<Integer> n, Profile profile) {
         return new Bounds(n.get(0), n.get(1), n.get(2), n.get(3), n.get(4), n.get(5), n.get(6), profile)
                 .withOffsets(n.get(7))
@@ -182,8 +188,7 @@ final class Parser {
         }
     }
 
-    private Profile profile() throws CexException {
-        Words words = fields.next();
+    static Profile profile(Words words) throws CexException {
         SaveAt save = Fields.choice(words.value(PROFILE, 0), SaveAt.values(), ValueText::text);
         String slotCache = Fields.choice(words.value(PROFILE, 1), new String[] {"on", "off"}, on -> on);
         Device device = Fields.choice(words.value(PROFILE, 2), Device.values(), ValueText::text);

@@ -54,7 +54,7 @@ final class Printer {
         field("source", cex.source());
     }
 
-    private static String bounds(Bounds b) {
+    static String bounds(Bounds b) {
         return "mms=" + b.mms() + " vas=" + b.vas() + " pages=" + b.pages() + " slots=" + b.slots() + " granules="
                 + b.granules() + " tags=" + b.tags() + " data=" + b.data()
                 + (b.offsets() > 0 ? " offsets=" + b.offsets() : "")
@@ -66,7 +66,7 @@ final class Printer {
                         : " ratio=" + b.regions().get(0).ratio() + " regions=" + RegionText.print(b.regions()));
     }
 
-    private static String profile(Profile p) {
+    static String profile(Profile p) {
         return "save=" + ValueText.text(p.save()) + " slotcache=" + (p.slotCache() ? "on" : "off") + " device="
                 + ValueText.text(p.device()) + (p.scrub() ? " scrub=on" : "")
                 + (p.claim() == Claim.ON_DEMAND ? "" : " claim=" + ValueText.text(p.claim()));

@@ -111,13 +111,17 @@ final class StepReader {
         return new Step(op, result(words.phrase()));
     }
 
-    private Op op(Words words) throws CexException {
-        Word name = words.next();
+    static OpKind kind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
             String near = name.isEnd() ? null : Suggestion.of(name.text(), NAMES);
             throw name.not("an operation" + (near == null ? ", such as " + NAMES.get(0) : ": " + near + "?"));
         }
+        return kind;
+    }
+
+    private Op op(Words words) throws CexException {
+        OpKind kind = kind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
@@ -127,7 +131,7 @@ final class StepReader {
         return kind.make(values);
     }
 
-    private static Result result(Word phrase) throws CexException {
+    static Result result(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {
             throw phrase.not("a result: ok, a hexadecimal digit, failed ERRNO or rejected reason");

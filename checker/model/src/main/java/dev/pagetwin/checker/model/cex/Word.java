@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.cex;
 
+import java.util.List;
+import java.util.Map;
+
 /** A token and its position. The empty token marks the end of the line. */
 record Word(Line line, int at, String text) {
     private static final int QUOTED = 40;
@@ -34,6 +37,17 @@ record Word(Line line, int at, String text) {
         }
         boolean fits = Texts.length(text) <= QUOTED;
         return "'" + (fits ? text : text.substring(0, text.offsetByCodePoints(0, QUOTED)) + "...") + "'";
+    }
+
+    /** Adds this {@code key=value} to the values. The key must be one of the keys, and must not repeat. */
+    void assignTo(Map<String, Word> values, List<String> keys) throws CexException {
+        String key = text.substring(0, Math.max(0, text.indexOf('=')));
+        if (!keys.contains(key)) {
+            throw not(keys.isEmpty() ? "no argument" : "one of " + String.join("=, ", keys) + "=");
+        }
+        if (values.put(key, from(key.length() + 1)) != null) {
+            throw not("a second " + key + "=", "only one");
+        }
     }
 
     /** Parses a decimal number in the inclusive range, without sign or leading zeros. */

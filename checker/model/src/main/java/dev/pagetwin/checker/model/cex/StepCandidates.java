@@ -1,0 +1,150 @@
+package dev.pagetwin.checker.model.cex;
+import java.util.ArrayList;
+import java.util.List;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.Bounds;
+import java.util.Collections;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.OpKind;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.function.Predicate;
+import java.util.Set;
+
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.state.Id;
+
+/** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
+final class StepCandidates {
+    /** The arguments that default to their first value, whether or not the step is then possible. */
+    private static final Set<String> FIXED = Set.of("mm", "va", "granule", "tag", "data", "mte", "busy", "races");
+
+    /** The rejections that usually say only that another page, slot or child should have been chosen. */
+    private static final Set<Rejection> WRONG_CHOICE = Set.of(
+            Rejection.PAGE_FREE,
+            Rejection.PAGE_IN_USE,
+            Rejection.SLOT_UNUSED,
+            Rejection.SLOT_IN_USE,
+            Rejection.NOT_ALIGNED,
+            Rejection.MM_EXISTS);
+
+    private final OpKind kind;
+
+    /** The values to try for each argument, in order of preference. */
+    private final List<List<@Nullable Object>> domains;
+
+    private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains) {
+        this.kind = kind;
+        this.domains = domains;
+    }
+
+    static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
+        List<List<@Nullable Object>> domains = new ArrayList<>();
+        for (OpKind.Arg arg : step.kind().args()) {
+            Word given = step.arguments().get(arg.name());
+            List<@Nullable Object> values = new ArrayList<>();
+            if (given == null) {
+                values.addAll(defaults(arg, bounds));
+            } else {
+                values.add(new Choices(arg, bounds).read(given));
+            }
+            if (values.isEmpty()) {
+                throw new CexException(file, step.line(), 1, "no value for " + arg.name() + "=", "larger bounds");
+            }
+            domains.add(values);
+        }
+        return new StepCandidates(step.kind(), domains);
+    }
+
+    private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
+        List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
+        // A page or slot of "none" is an injected failure.
+        values.removeIf(value -> value == null);
+        if (FIXED.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
+            return values.subList(0, 1);
+        }
+        if (arg.type() == Prot.class) {
+            values.removeIf(value -> value != Prot.RW);
+        } else if (arg.name().equals("write")) {
+            Collections.reverse(values);
+        }
+        return values;
+    }
+
+    /** The first candidate that is rejected as expected, else the first possible one, else the nearest miss. */
+    Op choose(Machine machine, @Nullable Result expected) {
+        Op chosen = null;
+        if (expected instanceof Result.Rejected rejected) {
+            chosen = first(op -> op.guard(machine) == rejected.reason());
+        }
+        if (chosen == null) {
+            chosen = first(op -> op.guard(machine) == null);
+        }
+        if (chosen == null) {
+            chosen = first(op -> {
+                Rejection reason = op.guard(machine);
+                return reason != null && !WRONG_CHOICE.contains(reason);
+            });
+        }
+        return chosen == null ? candidate(0) : chosen;
+    }
+
+    /** One possible step of each operation, without the arguments that may be omitted or freely chosen. */
+    static List<String> possible(Machine machine) {
+        List<String> steps = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            List<List<@Nullable Object>> domains = new ArrayList<>();
+            for (OpKind.Arg arg : kind.args()) {
+                domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
+            }
+            Op op = new StepCandidates(kind, domains).first(candidate -> candidate.guard(machine) == null);
+            if (op != null) {
+                steps.add(abbreviated(op));
+            }
+        }
+        return steps;
+    }
+
+    private static boolean isLocation(OpKind.Arg arg) {
+        return Set.of("mm", "va", "device").contains(arg.name());
+    }
+
+    private static String abbreviated(Op op) {
+        StringBuilder text = new StringBuilder(Ops.kindOf(op).name());
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (isLocation(arg) && arg.of(op) instanceof Id id && id.index() > 0) {
+                text.append(' ').append(arg.name()).append('=').append(id.symbol());
+            }
+        }
+        return text.toString();
+    }
+
+    /** The first matching candidate among at most {@link ReplayCost#MAX_OPERATIONS}, or null. */
+    private @Nullable Op first(Predicate<Op> test) {
+        long count = 1;
+        for (List<@Nullable Object> domain : domains) {
+            count = Math.min(count * domain.size(), ReplayCost.MAX_OPERATIONS);
+        }
+        for (int index = 0; index < count; index++) {
+            Op op = candidate(index);
+            if (test.test(op)) {
+                return op;
+            }
+        }
+        return null;
+    }
+
+    /** The candidate of this number. The last argument varies fastest. */
+    private Op candidate(int index) {
+        List<@Nullable Object> values = new ArrayList<>();
+        int remaining = index;
+        for (int arg = domains.size() - 1; arg >= 0; arg--) {
+            List<@Nullable Object> domain = domains.get(arg);
+            values.add(0, domain.get(remaining % domain.size()));
+            remaining /= domain.size();
+        }
+        return kind.make(values);
+    }
+}

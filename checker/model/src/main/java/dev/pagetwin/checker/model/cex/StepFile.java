@@ -1,0 +1,167 @@
+package dev.pagetwin.checker.model.cex;
+import dev.pagetwin.checker.model.twin.Divergence;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.ArrayList;
+import java.util.List;
+import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.spec.op.Ops;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.spec.id.Rejection;
+import dev.pagetwin.spec.op.Op;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Result;
+
+/** A hand-written file of model steps. {@code checker/docs/steps.md} describes the format. */
+public final class StepFile {
+    public static final String ENDING = ".steps";
+
+    private final String name;
+    private final StepSettings settings;
+    private final Bounds bounds;
+    private final List<WrittenStep> steps;
+    private final List<StepCandidates> candidates = new ArrayList<>();
+
+    private StepFile(String name, StepSettings settings, List<WrittenStep> steps) throws CexException {
+        this.name = name;
+        this.settings = settings;
+        this.steps = steps;
+        this.bounds = settings.bounds(steps);
+        for (WrittenStep step : steps) {
+            candidates.add(StepCandidates.of(step, bounds, name));
+        }
+    }
+
+    /** Whether the text has a step, and nothing but steps, settings and comments. */
+    public static boolean hasOnlySteps(byte[] bytes) {
+        boolean hasStep = false;
+        for (Line line : lines("", bytes)) {
+            String keyword = keyword(line.words()).text();
+            if (Ops.named(keyword) != null) {
+                hasStep = true;
+            } else if (!StepSettings.KEYWORDS.contains(keyword)) {
+                return false;
+            }
+        }
+        return hasStep;
+    }
+
+    public static StepFile parse(String name, byte[] bytes) throws CexException {
+        if (bytes.length > Texts.BYTES) {
+            throw new CexException(name, 1, 1, "a file that is too long", "at most " + Texts.BYTES + " bytes");
+        }
+        StepSettings settings = new StepSettings(name);
+        List<WrittenStep> steps = new ArrayList<>();
+        for (Line line : lines(name, bytes)) {
+            Words words = line.words();
+            Word keyword = keyword(words);
+            if (!StepSettings.KEYWORDS.contains(keyword.text())) {
+                steps.add(WrittenStep.parse(line.pieces().get(0).number(), keyword, words));
+            } else if (steps.isEmpty()) {
+                settings.read(keyword, words);
+            } else {
+                throw keyword.not("a step; settings come before the first step");
+            }
+        }
+        if (steps.isEmpty() || steps.size() > Texts.STEPS) {
+            throw new CexException(name, 1, 1, steps.size() + " steps", "1 to " + Texts.STEPS);
+        }
+        return new StepFile(name, settings, steps);
+    }
+
+    /** The lines that are not blank, without their comments. */
+    private static List<Line> lines(String name, byte[] bytes) {
+        List<Line> lines = new ArrayList<>();
+        int number = 0;
+        for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
+            number++;
+            String text = row.split("#", 2)[0].replace('\t', ' ').stripTrailing();
+            if (!text.isEmpty()) {
+                lines.add(new Line(name, Texts.printable(text), List.of(new Line.Piece(0, number, 0))));
+            }
+        }
+        return lines;
+    }
+
+    /** The first word after the optional step number. */
+    private static Word keyword(Words words) {
+        Word first = words.next();
+        return first.text().matches("[0-9]+") ? words.next() : first;
+    }
+
+    /** The file's bounds, with the closest profile that the design supports. */
+    public Bounds bounds(Design design) {
+        return bounds.withProfile(design.profile(bounds.profile()));
+    }
+
+    /** Why the file does not test this design, or null if it does. */
+    public @Nullable String skipReason(Design design) {
+        List<String> missing = settings.missingFrom(bounds(design).profile());
+        if (!missing.isEmpty()) {
+            return "the design does not support " + String.join(" ", missing);
+        }
+        return design.isExercised(bounds(design)) ? null : "the design's code is not used within the file's bounds";
+    }
+
+    /**
+     * Runs the steps on a twin that has just booted, up to the first divergence or {@link #wrongResult}.
+     *
+     * @throws BadInput if a step is not possible, and the file does not expect that rejection
+     */
+    public Run run(Twin twin) {
+        List<Op> ops = new ArrayList<>();
+        List<Result> results = new ArrayList<>();
+        for (WrittenStep step : steps) {
+            Result expected = step.expected();
+            Op op = candidates.get(ops.size()).choose(twin.machine(), expected);
+            Rejection reason = op.guard(twin.machine());
+            if (reason != null && !new Result.Rejected(reason).equals(expected)) {
+                throw impossible(step, op, reason, twin.machine());
+            }
+            Divergence divergence = twin.step(op);
+            ops.add(op);
+            results.add(twin.result());
+            if (divergence != null || (expected != null && !expected.equals(twin.result()))) {
+                return new Run(ops, results, divergence);
+            }
+        }
+        return new Run(ops, results, null);
+    }
+
+    private BadInput impossible(WrittenStep step, Op op, Rejection reason, Machine machine) {
+        String place = name + ":" + step.line() + ": ";
+        return new BadInput(List.of(
+                place + OpText.of(op) + " is not possible: " + reason.description() + " (rejected " + reason.text() + ")",
+                place + "possible here: " + String.join(", ", StepCandidates.possible(machine))));
+    }
+
+    /** How the result of the run's last step differs from the one in the file, or null if it does not. */
+    public @Nullable String wrongResult(Run run) {
+        int last = run.ops().size() - 1;
+        WrittenStep step = steps.get(last);
+        Result expected = step.expected();
+        Result found = run.results().get(last);
+        if (expected == null || expected.equals(found)) {
+            return null;
+        }
+        return "line " + step.line() + ": " + step.kind() + " gives " + found.text()
+                + " in the specification and the design, expected " + expected.text();
+    }
+
+    /** The settings, and each step with all its arguments and its result. The text is itself a file of steps. */
+    public static String transcript(Bounds bounds, Run run) {
+        StringBuilder text = new StringBuilder();
+        text.append("bounds ").append(Printer.bounds(bounds)).append('\n');
+        text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
+        for (int i = 0; i < run.ops().size(); i++) {
+            String op = OpText.of(run.ops().get(i));
+            text.append(String.format(Locale.ROOT, "%-3d %-50s = %s\n", i + 1, op, run.results().get(i).text()));
+        }
+        return text.toString();
+    }
+}
