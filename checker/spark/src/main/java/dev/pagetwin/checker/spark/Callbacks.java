@@ -14,7 +14,7 @@ import org.apache.spark.api.plugin.SparkPlugin;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The plugin that lets a running job call the driver, over Spark's own connection. */
-final class Callbacks implements SparkPlugin {
+public final class Callbacks implements SparkPlugin {
     private static final Map<String, UnaryOperator<String>> HANDLERS = new ConcurrentHashMap<>();
     private static volatile @Nullable PluginContext executor;
 

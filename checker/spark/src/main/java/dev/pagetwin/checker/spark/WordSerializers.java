@@ -8,7 +8,7 @@ import dev.pagetwin.checker.model.engine.Slice;
 import org.apache.spark.serializer.KryoRegistrator;
 
 /** Serialises long arrays verbatim: state keys are hashes and do not compress. */
-final class WordSerializers implements KryoRegistrator {
+public final class WordSerializers implements KryoRegistrator {
     @Override
     public void registerClasses(Kryo kryo) {
         kryo.register(long[].class, new Plain());
